@@ -1,7 +1,7 @@
 """The promises and points of part 0A, in which a client and an echo server exchange checksummed frames."""
 
 from distlab.grade.fault_kinds import FaultKind
-from distlab.grade.lab import RECORD_MESSAGES, Part, Promise
+from distlab.grade.lab import RECORD_MESSAGES, Part, Promise, all_of
 from distlab.grade.unit_tests import unit_test
 from grading.lab0_rpc import failure_models
 from grading.lab0_rpc.frames import generate, judges, unit_tests
@@ -54,7 +54,7 @@ PARTS = (
                 "RPC-S2",
                 "Each response must be matched to the query that it answers.",
                 3,
-                judge=judges.answers_find_their_questions,
+                judge=all_of(judges.answers_find_their_questions, judges.ids_are_new),
                 needs=(judges.OVERTAKEN, judges.ANSWERED_TWICE),
             ),
             Promise(

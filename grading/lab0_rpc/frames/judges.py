@@ -18,6 +18,7 @@ from labs.lab0_rpc.protocol import HEADER_BYTES, Query, Response, echo, to_body
 
 CHECKSUM_BYTES = 4
 """The size in bytes of the checksum at the start of a frame."""
+ID_BYTES = slice(8, HEADER_BYTES)
 
 
 def _echo_of(text: str) -> str:
@@ -91,6 +92,29 @@ def answers_find_their_questions(run: Run) -> Verdict:
                 entry.ret,
                 expected=f"the reply {expected!r}",
                 got=f"the reply {entry.value!r}",
+            )
+    return kept()
+
+
+def ids_are_new(run: Run) -> Verdict:
+    """The handout says that the asker "gives each query a new correlation ID". This is checked for pending queries."""
+    queries: dict[int, Event] = {}
+    returns = {entry.call: entry.ret for entry in run.history if not entry.is_open}
+    latest: dict[bytes, int] = {}
+    for query in run.trace.sent(Query):
+        if query.node != "asker":
+            continue
+        call, number = _call_of(run, query, queries), query.what.frame[ID_BYTES]
+        queries.setdefault(call, query)
+        other, latest[number] = latest.get(number, call), call
+        if other != call and returns.get(other, query.id) >= query.id:
+            return broken(
+                f"The client sent {frame_name(query.what.frame)}, although an earlier query with that ID was "
+                "still pending. It cannot tell their responses apart.",
+                queries[other].id,
+                query.id,
+                expected="a new correlation ID",
+                got="the ID of a pending query",
             )
     return kept()
 

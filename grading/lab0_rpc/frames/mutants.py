@@ -178,6 +178,15 @@ class IdsUsedAgain(Asker):
         self.send(self.config.server, Query(framing.seal(Frame(free, to_body(ask.text)))))
 
 
+@mutant("RPC-S2")
+class IdIsTheChecksum(Asker):
+    """The asker derives each ID from the text, so equal questions that are pending together share one."""
+
+    def on_ask(self, ask: Ask, ticket: Ticket) -> None:
+        self.last_id = framing.crc32c(to_body(ask.text)) - 1
+        super().on_ask(ask, ticket)
+
+
 @mutant("RPC-L1")
 class IdsWrapRound(Asker):
     """The asker's IDs wrap around at 256, so a new question can replace a pending one, which is then never

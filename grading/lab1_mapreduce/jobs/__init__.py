@@ -113,7 +113,9 @@ PARTS = (
         runs=58,
         stress_runs=25,
         promises=(
-            _one_output_of_each(5, needs=(MESSAGE_LOST, MESSAGE_REPEATED, seen.PIECES)),
+            _one_output_of_each(
+                5, needs=(MESSAGE_LOST, MESSAGE_REPEATED, seen.PIECES), unit_tests=unit_tests.PIECES
+            ),
             _same_bytes(2, needs=(MESSAGE_REPEATED, seen.PIECES)),
             _counters(4, needs=(MESSAGE_REPEATED,), unit_tests=unit_tests.COUNTERS),
             Promise(

@@ -68,7 +68,15 @@ PART_D1 = Part(
             judge=judged("RF-S1", follows("one leader", "majority of votes")),
             needs=(CHANGED, COLLIDED),
         ),
-        promises.one_vote(6, VOTER_BACK),
+        promises.one_vote(
+            6,
+            VOTER_BACK,
+            unit_tests=(
+                unit_test(
+                    "a vote in a known term survives a crash", votes.vote_in_a_known_term_is_saved
+                ),
+            ),
+        ),
         promises.leader_completeness(
             6, CUT, unit_tests=(unit_test("a voter compares long logs", votes.compares_long_logs),)
         ),

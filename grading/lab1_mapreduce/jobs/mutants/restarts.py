@@ -1,4 +1,4 @@
-"""Mutants of part 1C that confuse a node's incarnations."""
+"""Mutants of part 1C that mishandle a restart or a death."""
 
 from __future__ import annotations
 
@@ -7,7 +7,8 @@ from msgspec import structs
 from distlab.core import Address
 from distlab.grade.mutants import Mutants
 from labs.lab1_mapreduce import protocol as p
-from labs.lab1_mapreduce.master import Master
+from labs.lab1_mapreduce import recovery
+from labs.lab1_mapreduce.master import Master, WorkerSilent
 from labs.lab1_mapreduce.worker import Incarnation, Worker
 
 mutant = Mutants("C")
@@ -48,3 +49,29 @@ class AlwaysEpochOne(Master):
     def on_start(self) -> None:
         super().on_start()
         self.epoch = 1
+
+
+@mutant("MR-S5")
+class MournsInOneJob(Master):
+    """When a worker dies, the master stops at the first job that has lost an output."""
+
+    def on_worker_silent(self, timer: WorkerSilent) -> None:
+        if any(recovery.worker_died(table, timer.worker) for table in self.tables.values()):
+            self.save()
+
+
+@mutant("MR-S5")
+class SavesOnlyTheFirstOutput(Master):
+    """The master writes no checkpoint for a re-executed map task, so a restart runs the task once more."""
+
+    is_repeated: bool = False
+
+    def on_map_done(self, done: p.MapDone, worker: Address) -> None:
+        table = self.table_of(done.attempt)
+        self.is_repeated = table is not None and table.task(done.attempt).counters is not None
+        super().on_map_done(done, worker)
+        self.is_repeated = False
+
+    def save(self) -> None:
+        if not self.is_repeated:
+            super().save()

@@ -1,7 +1,7 @@
 """Unit tests for the functions of part 1A, for repartitioning, and for a single master or worker."""
 
 from distlab.grade.unit_tests import unit_test
-from grading.lab1_mapreduce.jobs.unit_tests import masters, memory, outputs, waits, workers
+from grading.lab1_mapreduce.jobs.unit_tests import losses, masters, memory, outputs, waits, workers
 
 DURABLE = unit_test("map output survives a power failure", outputs.reported_is_durable, "map_side")
 
@@ -104,6 +104,10 @@ REEXECUTION = (
         workers.replies_from_before_a_restart_are_ignored,
         "worker",
     ),
+    unit_test(
+        "a dead worker held outputs of three jobs", losses.death_concerns_every_job, "master"
+    ),
+    unit_test("a re-executed task survives a crash", losses.reexecution_survives_a_crash, "master"),
     unit_test("a slow input does not time out", waits.slow_holder_is_not_reported, "shuffle"),
 )
 RECOVERY = (

@@ -25,7 +25,7 @@ TICKS = 50
 """The number of ticks for which a test waits for the node to act. They add up to one second, or five leases."""
 
 LINE = b"a b\n"
-_COUNTERS = (("records", 1), ("skipped", 0))
+COUNTERS = (("records", 1), ("skipped", 0))
 MASTER = "master-1"
 
 EXPIRIES = 15
@@ -118,7 +118,7 @@ class MasterBench(Bench):
     def mapped(self, worker: str) -> p.Attempt:
         """Make ``worker`` request and complete a map task, and return the attempt."""
         attempt = self.attempt(worker, p.RunMap)
-        self.report(worker, p.MapDone(attempt, (20,), _COUNTERS))
+        self.report(worker, p.MapDone(attempt, (20,), COUNTERS))
         return attempt
 
 
@@ -156,7 +156,7 @@ def any_message_renews_the_lease(solution: Solution) -> None:
             report = p.OutputLost(master.attempt("worker-1", p.RunReduce), other)
         else:
             failed = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
-            stale = (outdated, p.MapDone(held, (20,), _COUNTERS), p.Heartbeat(held))
+            stale = (outdated, p.MapDone(held, (20,), COUNTERS), p.Heartbeat(held))
             report = next(each for each in (failed, *stale) if isinstance(each, kind))
         master.saying["worker-1"] = report
         for _ in range(2 * LEASE // TICK):
@@ -265,7 +265,7 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
         attempts["worker-2"] = master.attempt("worker-2", p.RunMap)
         counts = {attempts["worker-1"]: 10, attempts["worker-2"]: 200}
         for worker in order:
-            counters = (("matches", counts[attempts[worker]]), *_COUNTERS)
+            counters = (("matches", counts[attempts[worker]]), *COUNTERS)
             master.report(worker, p.MapDone(attempts[worker], (20,), counters))
         accepted = {counts[noted.attempt] for noted in master.said(p.Noted) if noted.accepted}
         reduced = master.attempt("worker-3", p.RunReduce)
@@ -290,7 +290,7 @@ def counters_are_added_by_name(solution: Solution) -> None:
     master = MasterBench(solution, maps=3, lease=None)
     for own in ((), (("empty", 2), ("long", 30)), (("long", 400),)):
         attempt = master.attempt("worker-1", p.RunMap)
-        master.report("worker-1", p.MapDone(attempt, (20,), (*own, *_COUNTERS)))
+        master.report("worker-1", p.MapDone(attempt, (20,), (*own, *COUNTERS)))
     reduced = master.attempt("worker-1", p.RunReduce)
     master.objects.put_if_absent(p.part_key("job", 0), b"a\t3\nb\t3\n")
     master.report("worker-1", p.ReduceDone(reduced))
@@ -324,7 +324,7 @@ def _after_a_job(solution: Solution) -> tuple[MasterBench, list[Report]]:
     master = MasterBench(solution, maps=1, lease=None)
     failed = p.AttemptFailed(master.attempt("worker-1", p.RunMap), "killed", None)
     master.report("worker-1", failed)
-    mapped = p.MapDone(master.mapped("worker-1"), (20,), _COUNTERS)
+    mapped = p.MapDone(master.mapped("worker-1"), (20,), COUNTERS)
     reduced = p.ReduceDone(master.attempt("worker-1", p.RunReduce))
     master.objects.put_if_absent(p.part_key("job", 0), b"a\t1\nb\t1\n")
     master.report("worker-1", reduced)
@@ -361,7 +361,7 @@ def late_reports_are_noted(solution: Solution) -> None:
 def reports_are_noted_after_a_restart(solution: Solution) -> None:
     """Check that the master acknowledges each kind of report about a finished job, also in its next epoch."""
     master = MasterBench(solution, maps=1)
-    mapped = p.MapDone(master.mapped("worker-2"), (20,), _COUNTERS)
+    mapped = p.MapDone(master.mapped("worker-2"), (20,), COUNTERS)
     stalled = master.attempt("worker-1", p.RunReduce)
     master.expire_lease("worker-1")
     reduced = p.ReduceDone(master.attempt("worker-2", p.RunReduce))

@@ -279,7 +279,7 @@ def _other_outputs(attempt: p.Attempt) -> list[tuple[p.Attempt, int]]:
 
 def late_pieces_are_ignored(solution: Solution) -> None:
     """Check that a reducer appends no piece of another partition or of another map attempt."""
-    worker = WorkerBench(solution, _WITH_LEASES)
+    worker = WorkerBench(solution, _WITHOUT_LEASES)
     attempt = worker.begins(0, "fetching")
     length = min(worker.said(p.Fetch)[-1].length, len(DATA))
     for output, part in _other_outputs(attempt):

@@ -58,6 +58,15 @@ def terms_in_memory(server: Raft, term: int, voted_for: Address | None) -> None:
 
 
 @mutant("RF-S6", replaces="election:on_request_vote")
+def saves_votes_with_new_terms(server: Raft, request: RequestVote, sender: Address) -> None:
+    """The server persists a vote only together with a new term, so a crash loses a vote in a term that it knew."""
+    is_fit = election.is_up_to_date(request.last_term, request.last_index, server.raft_log)
+    if is_fit and request.term == server.current_term and server.voted_for is None:
+        server.voted_for = sender
+    on_request_vote(server, request, sender)
+
+
+@mutant("RF-S6", replaces="election:on_request_vote")
 def votes_for_everyone(server: Raft, request: RequestVote, sender: Address) -> None:
     """The server votes for every up-to-date candidate, even if it has already voted in that term."""
     election.step_down_if_newer_term(server, request.term)

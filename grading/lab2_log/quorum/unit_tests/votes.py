@@ -15,6 +15,7 @@ from grading.lab2_log.quorum.fakes.scripted_peers import append, entries
 from grading.lab2_log.quorum.unit_tests.follower import FollowerBench
 from labs.lab2_log.quorum import (
     Answered,
+    AppendReply,
     Entry,
     InstallSnapshot,
     PreVote,
@@ -102,6 +103,30 @@ def only_a_grant_uses_the_vote(solution: Solution) -> None:
             f"log. Before that, s1 had received only {' and '.join(dict.fromkeys((first, second)))}.",
             "a granted vote",
             "no granted vote",
+        )
+
+
+def vote_in_a_known_term_is_saved(solution: Solution) -> None:
+    """The handout says: "Call persistence.save_ballot before you send a message that depends on a new term or vote"."""
+    news: dict[str, Message] = {
+        "a RequestVote whose log was too short": RequestVote(TERM, 1, 1),
+        "a late VoteReply": VoteReply(TERM, False),
+        "a late AppendReply": AppendReply(TERM, False, 0),
+    }
+    for name, restarts in product(news, (False, True)):
+        server = _voter(solution)
+        server.deliver(news[name], "s5")
+        if restarts:
+            _restart(server)
+        if not _grants(server, REQUEST, "s2"):  # other promises report a server that does not vote
+            continue
+        _restart(server)
+        require(
+            not _grants(server, REQUEST, "s3"),
+            f"Server s1 learned of term {TERM} from {name}, voted for s2 in that term, and restarted. It then voted "
+            "for s3 in the same term.",
+            "a denied vote for s3",
+            "a granted vote for s3",
         )
 
 
