@@ -2,8 +2,13 @@
 
 from __future__ import annotations
 
+from random import Random
+
 import pytest
 
+from distlab.core import MS, Timer
+from distlab.grade.runs.perform import perform
+from distlab.grade.solution import load_lab, load_solution
 from grading.lab1_mapreduce.jobs import facts
 from grading.lab1_mapreduce.jobs.judges import work
 from tests.labs.acquittal import assert_acquitted
@@ -22,3 +27,30 @@ def test_a_record_at_which_two_attempts_were_killed_may_be_left_out(
     excuse = (facts, "_killed_twice_at_a_record", lambda run: set())
     name = "killed-twice-at-a-record"
     assert_acquitted(monkeypatch, name, "lab1", "E", "reference", promise, excuse)
+
+
+class Tick(Timer, frozen=True):
+    pass
+
+
+class _Ticks:
+    def on_start(self) -> None:
+        self.on_tick(Tick())
+        super().on_start()
+
+    def on_tick(self, tick: Tick) -> None:
+        self.set_timer(tick, MS)
+
+
+def test_nodes_that_tick_every_millisecond_outlast_the_longest_outage(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    lab = load_lab("1")
+    part = lab.part("B")
+    solution = load_solution(lab, part, "reference")
+    for name in ("Master", "Worker"):
+        module = solution.module(name.lower())
+        monkeypatch.setattr(module, name, type(name, (_Ticks, getattr(module, name)), {}))
+    scenarios = (part.generate(Random(seed)) for seed in range(1_000))
+    longest = max(scenarios, key=lambda scenario: scenario.plan.heal_at or 0)
+    assert perform(part, solution, longest).problem is None

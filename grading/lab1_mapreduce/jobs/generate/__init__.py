@@ -13,7 +13,6 @@ from distlab.faults import At, Fault, KillJob, Noise, Plan, SlowNode
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller, without_chunks
-from grading.lab1_mapreduce.failure_models import CRASHES, NO_CRASHES
 from grading.lab1_mapreduce.jobs.cluster import document_keys, workers
 from grading.lab1_mapreduce.jobs.generate.faults import (
     for_good,
@@ -66,7 +65,7 @@ def message_faults(random: Random) -> Scenario:
             scenario, noise=replace(scenario.noise, loss=0.0, straggle=0.0, delay=(MS, 5 * MS))
         )
     elif random.random() < 0.04:
-        return with_long_outage(random, scenario, [draw.isolate], NO_CRASHES.ends_by)
+        return with_long_outage(random, scenario, [draw.isolate])
     return with_other_layout(random, with_more_jobs(random, scenario))
 
 
@@ -91,8 +90,7 @@ def worker_faults(random: Random) -> Scenario:
         random, shape, spec, kinds, at_steps=at_steps, masters=random.random() < 0.4, slow=0.4
     )
     if random.random() < 0.03:
-        outages = [draw.isolate, draw.pause, draw.crash]
-        return with_long_outage(random, scenario, outages, CRASHES.ends_by)
+        return with_long_outage(random, scenario, [draw.isolate, draw.pause, draw.crash])
     change = random.choice([None, None, for_good, for_good, with_zombie])
     scenario = with_more_jobs(random, change(random, scenario) if change else scenario)
     return with_other_layout(random, scenario)

@@ -23,6 +23,7 @@ from distlab.faults import (
 )
 from distlab.grade import draw
 from distlab.grade.scenario import Scenario
+from grading.lab1_mapreduce.failure_models import CRASHES
 from grading.lab1_mapreduce.jobs.cluster import all_masters, workers
 from grading.lab1_mapreduce.jobs.generate.jobs import HORIZON, job
 
@@ -114,13 +115,13 @@ def _with_long_tasks(
     return replace(noise, delay=(3 * MS, 4 * MS))
 
 
-def with_long_outage(
-    random: Random, scenario: Scenario, kinds: Sequence[draw.Kind], ends_by: int
-) -> Scenario:
-    """Replace the faults by one that begins at a step of the protocol and heals as late as ``ends_by``.
+def with_long_outage(random: Random, scenario: Scenario, kinds: Sequence[draw.Kind]) -> Scenario:
+    """Replace the faults by one that begins at a step of the protocol and heals as late as part 1C allows.
 
-    Another job arrives at about the time of the healing.
+    Another job arrives at about the time of the healing. Only unit tests have 1B's longer outages, because nodes with
+    a fast periodic timer would exceed the event limit of a run.
     """
+    ends_by = CRASHES.ends_by
     shape = scenario.shape | {"workers": 2, "masters": 1}
     heal_at = random.randrange(ends_by // 3, ends_by - 100 * MS)
     node = random.choice(workers(shape))
