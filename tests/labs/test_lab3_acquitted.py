@@ -7,6 +7,10 @@ from typing import Any
 import pytest
 from msgspec.structs import replace
 
+from distlab.core import MS, Node, Ok
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import load_lab, load_solution
 from grading.lab3_scheduler.containers.facts import facts
 from grading.lab3_scheduler.containers.judges import failover, liveness
 from grading.lab3_scheduler.master_restart.judges import safety
@@ -57,3 +61,25 @@ def test_a_correct_program_is_not_rejected(
     monkeypatch: pytest.MonkeyPatch, name: str, code: str, whose: str, promise: str, excuse: Any
 ) -> None:
     assert_acquitted(monkeypatch, name, "lab3", code, whose, promise, excuse)
+
+
+def test_an_am_owes_no_messages_about_a_finished_application(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    """Long after an application has finished, a ``KillApp`` makes this AM repeat its ``FinishMaster``."""
+    lab = load_lab("3")
+    part = lab.part("A")
+    solution = load_solution(lab, part, "reference")
+    from grading.lab3_scheduler.containers.generate import kill_app, run_app, tasks
+    from grading.lab3_scheduler.containers.judges.duties import keeps_sending
+
+    master = solution.module("master")
+
+    def finish(self, ticket, outcome) -> None:
+        if not isinstance(outcome, Ok):
+            self.send(self.rms[0], master.FinishMaster("app-1", 1))
+        Node.finish(self, ticket, outcome)
+
+    monkeypatch.setattr(master.ApplicationMaster, "finish", finish)
+    run = perform(part, solution, Scenario((run_app(tasks(1)), kill_app("app-1", 600 * MS)))).run
+    assert not keeps_sending(run).is_broken

@@ -12,25 +12,29 @@ from labs.lab3_scheduler import cluster as p
 
 LONGEST_GAP = 200 * MS
 """The time that a sender may take for its next periodic message, apart from pauses."""
+_PERIODIC = p.RegisterNode, p.NodeHeartbeat, p.RegisterMaster, p.Allocate, p.FinishMaster
+_ENDINGS = p.MasterRefused, p.MasterFinished
 
 
 def keeps_sending(run: Run) -> Verdict:
     """Check SC-L1: "A sender repeats its request once per ``config.heartbeat`` until the reply arrives", and the
     timers ``Beat`` and ``Speak`` send a message to the RM "every ``config.heartbeat``".
+
+    An AM owes no further message about an application once the RM has refused it or confirmed its end.
     """
     latest: dict[tuple[str, int, str], Event] = {}
-    for event in run.trace.of(Kind.SEND):
-        match event.what:
-            case p.NodeHeartbeat() | p.RegisterNode():
-                about = ""
-            case p.Allocate(app=app) | p.RegisterMaster(app=app) | p.FinishMaster(app=app):
-                about = f" about application {app!r}"
-            case _:
-                continue
-        sender = (event.node, event.incarnation, about)
+    ended: set[tuple[str, int, str]] = set()
+    for event in run.trace.of(Kind.SEND, Kind.DELIVER):
+        app = getattr(event.what, "app", "")
+        sender = (event.node, event.incarnation, app)
+        if event.kind == Kind.DELIVER and isinstance(event.what, _ENDINGS):
+            ended.add(sender)
+        if event.kind == Kind.DELIVER or not isinstance(event.what, _PERIODIC) or sender in ended:
+            continue
         before, latest[sender] = latest.get(sender, event), event
         gap = event.time - before.time
         if gap > LONGEST_GAP and event.time > after(run, event.node, before.time, LONGEST_GAP):
+            about = f" about application {app!r}" if app else ""
             return broken(
                 f"Node {event.node} sent the ResourceManager no message{about} for {ms(gap)}. It must "
                 "send one per heartbeat interval, even while it is busy or gets no reply.",
