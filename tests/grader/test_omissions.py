@@ -105,6 +105,20 @@ def test_any_solution_can_be_tried_however_it_was_saved(tmp_path) -> None:
     ]
 
 
+def test_statements_that_share_a_line_are_omitted_and_named_together(tmp_path) -> None:
+    (tmp_path / "echo.py").write_text("def f():\n    a = 1; b = 2  # both\n")
+    (omission,) = omissions_of(load_lab("0"), str(tmp_path))
+    assert omission.text == "a = 1; b = 2"
+
+
+@pytest.mark.parametrize("content", [b"\xff\n", b"\n\nx = '\xff'\n"])
+def test_a_file_in_an_undeclared_encoding_is_named(tmp_path, content) -> None:
+    (tmp_path / "notes.py").write_bytes(content)
+    with pytest.raises(SyntaxError) as raised:
+        omissions_of(load_lab("0"), str(tmp_path))
+    assert raised.value.filename.endswith("notes.py")
+
+
 def test_a_solution_that_fails_unchanged_is_refused() -> None:
     assert "loses points in 0A without any change" in str(idle("--idle", "own").exception)
 

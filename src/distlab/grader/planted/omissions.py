@@ -122,6 +122,9 @@ def _omitted(function: Written, node: ast.stmt, source: str) -> Omission:
     text = ast.unparse(node).splitlines()[0]
     last = node.end_lineno or node.lineno
     line = source.splitlines()[node.lineno - 1].lstrip()
+    rest = source.splitlines()[last - 1].encode()[node.end_col_offset :].decode()
+    if rest.lstrip().startswith(";"):  # the whole line is omitted
+        text += rest.partition(" #")[0].rstrip()
     if isinstance(node, ast.If) and line.startswith("elif "):
         text, last = f"el{text}", node.body[-1].end_lineno or last
     return Omission(function, node.lineno, last, text)

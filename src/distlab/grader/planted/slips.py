@@ -119,12 +119,14 @@ def sources_of(lab: Lab, solution: str) -> Iterator[tuple[str, list[Written]]]:
     for file in sorted(folder_of(lab.name, solution).glob("*.py")):
         if solution == "own" and file.stem not in modules:
             continue
+        # Unlike source_of, this names the file if its encoding is wrong.
+        tree = ast.parse(file.read_bytes(), str(file))
         source = source_of(file)
         marked = [(1, len(source.splitlines()))]
         if solution == "reference":
             marked = [(block.first, block.last) for block in blocks(source, file.name)]
         found = []
-        for owner, function in _functions(ast.parse(source, str(file))):
+        for owner, function in _functions(tree):
             begin, end = function.lineno, function.end_lineno or 0
             if any(begin < last and first <= end + 1 for first, last in marked):
                 found.append(_described(lab.name, file.stem, owner, function, source))
