@@ -121,7 +121,7 @@ def test_a_plan_with_survivors_is_stored_and_checked():
             Plan.of((At(5), Crash("node", 1, wrong))).check()
 
 
-@pytest.mark.parametrize("name", ["0B", "1C", "2D3", "3A", "4A", "5D1", "5D2"])
+@pytest.mark.parametrize("name", ["0B", "1C", "2D3", "2E", "3A", "4A", "5D1", "5D2"])
 def test_every_place_of_a_core_part_that_writes_is_tried(name):
     lab = load_lab(name[0])
     part = lab.part(name[1:])

@@ -15,7 +15,9 @@ from grading.lab2_log.controller.unit_tests import (
     assignments,
     controller,
     decisions,
+    long_runs,
     random_walk,
+    requests,
     shutdown,
     specification,
 )
@@ -110,6 +112,12 @@ _PART_E = Part(
                     an_answer_that_says_nothing,
                     "membership",
                 ),
+                unit_test(
+                    "a proposal does not expire", long_runs.proposal_never_expires, "membership"
+                ),
+                unit_test(
+                    "invalid AlterPartition requests", requests.invalid_proposals, "controller"
+                ),
             ),
         ),
         Promise(
@@ -178,6 +186,11 @@ _PART_E = Part(
                     controller.the_operator_waits_in_line,
                     "controller",
                 ),
+                unit_test(
+                    "LeaderAndIsr is lost for a long time",
+                    long_runs.announcement_is_resent,
+                    "controller",
+                ),
             ),
         ),
         Promise(
@@ -197,6 +210,16 @@ _PART_E = Part(
                 ),
                 unit_test(
                     "the last follower leaves the ISR", the_last_follower_leaves, "membership"
+                ),
+                unit_test(
+                    "AlterPartition is lost for a long time",
+                    long_runs.proposal_is_resent,
+                    "membership",
+                ),
+                unit_test(
+                    "a follower joins the ISR under constant writes",
+                    long_runs.joins_under_load,
+                    "membership",
                 ),
             ),
         ),

@@ -7,6 +7,7 @@ These keys of a scenario's ``shape`` configure the cluster. All times are in mil
 - ``unclean``: whether unclean elections are allowed.
 - ``log``: fields of ``LogConfig``.
 - ``slow``: a factor for the controllers' election and session timeouts.
+- ``restart_after``: the time until a broker that has shut down restarts. By default, it waits for the faults to heal.
 - ``rest``: how long the run continues after its last call.
 - ``until``: the time at which the run ends, even if operations are pending.
 
@@ -86,6 +87,7 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         rules=Rules(least, shape.get("unclean", False)),
     )
     controller, broker = solution.module("controller").Controller, solution.module("broker").Broker
+    restart_after = shape["restart_after"] * MS if "restart_after" in shape else None
     cast = {
         **{
             client_of(p): Member(Client, ClientConfig(names, p), "client")
@@ -93,7 +95,10 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         },
         "consumer": Member(Client, ClientConfig(names), "client"),
         **{name: Member(controller, controller_config, "controller") for name in CONTROLLERS},
-        **{name: Member(broker, broker_config, "broker") for name in names},
+        **{
+            name: Member(broker, broker_config, "broker", restart_after=restart_after)
+            for name in names
+        },
     }
     last = max((call.at for call in scenario.calls), default=0)
     until = max(last, recovers_from(scenario) + IN_TIME) + shape.get("rest", 250) * MS

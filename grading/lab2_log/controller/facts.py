@@ -11,6 +11,7 @@ from collections import defaultdict
 
 from msgspec import Struct
 
+from distlab.faults import FailSync
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
@@ -43,6 +44,11 @@ class Lived(Struct):
     is_clean: bool
     """Whether the previous incarnation stopped itself in response to ShutDown. This is True for the first
     incarnation.
+    """
+    markers: frozenset[int]
+    """The IDs in the shutdown markers that even a correct broker may find at this start.
+
+    The power can fail just after a marker was written, or before the next incarnation has deleted it.
     """
     number: int = -1
     """The incarnation's ID (``Alive.life``), or -1 if it sent no heartbeat."""
@@ -83,6 +89,8 @@ class Facts:
         """Maps (controller, broker, incarnation ID) to the event in which the controller first received such a
         heartbeat.
         """
+        self._markers: dict[str, set[int]] = defaultdict(set)
+        self._syncs_fail = any(isinstance(f.do, FailSync) for f in run.scenario.plan.faults)
         ended: dict[str, bool] = {}
         shutting: dict[str, int] = {}
         for event in run.trace.events:
@@ -93,6 +101,8 @@ class Facts:
         node, what = event.node, event.what
         is_controller = node in CONTROLLERS
         if event.kind == Kind.SEND:
+            if self._markers[node] and self._has_deleted_markers(event):
+                self._markers[node].clear()
             if is_controller and isinstance(what, LeaderAndIsr | PartitionAltered):
                 self.said.append(Said(event, what.state))
             elif isinstance(what, Alive) and self.lives[node] and self.lives[node][-1].number < 0:
@@ -106,11 +116,18 @@ class Facts:
             elif isinstance(what, Alive):
                 self.first_heartbeats.setdefault((node, event.peer, what.life), event)
         elif event.kind == Kind.START and node.startswith("b"):
-            self.lives[node].append(Lived(node, event, ended.get(node, True)))
+            markers = frozenset(self._markers[node])
+            self.lives[node].append(Lived(node, event, ended.get(node, True), markers))
         elif event.kind in (Kind.CRASH, Kind.STOP):
             ended[node] = event.kind == Kind.STOP and shutting.get(node) == event.incarnation
+            if shutting.get(node) == event.incarnation:
+                self._markers[node].add(self.lives[node][-1].number)
         elif event.kind == Kind.CALL and isinstance(what[1], ShutDown):
             shutting[node] = event.incarnation
+
+    def _has_deleted_markers(self, send: Event) -> bool:
+        """Return whether the broker has finished starting. A failed sync can undo a deletion much later."""
+        return not self._syncs_fail and send.cause != self.lives[send.node][-1].start.id
 
     def _by_version(self) -> list[Said]:
         """Return the first announcement of each version, sorted by version."""
@@ -132,13 +149,14 @@ class Facts:
 
     def unclean_lives(self) -> list[Lived]:
         """Return the incarnations that follow a crash. Crashes before a broker's first LeaderAndIsr lose nothing and
-        are ignored.
+        are ignored, as are those that leave a valid shutdown marker.
         """
         return [
             life
             for lives in self.lives.values()
             for life in lives
-            if not life.is_clean and self.told.get(life.broker, life.start.id) < life.start.id
+            if not life.is_clean and life.previous not in life.markers
+            if self.told.get(life.broker, life.start.id) < life.start.id
         ]
 
 

@@ -151,7 +151,10 @@ def draw(random: Random) -> Scenario:
         losses=(0.0, 0.0, 0.02, 0.15),
         delays=((1 * MS, 1 * MS), (1 * MS, 5 * MS), (1 * MS, 20 * MS)),
     )
-    calls = [*traffic(random), *farewells(random, victims)]
+    if random.random() < 0.3:
+        shape["restart_after"] = logarithmic(random, 5, 300)
+    shutdowns = restarts if "restart_after" in shape else farewells
+    calls = [*traffic(random), *shutdowns(random, victims)]
     moments = [call.at for call in calls]
     more = blackout(names, CONTROLLERS), deaf, deaf, mute, lagging, lagging, apart(QUORUM_LOST)
     plan = Plan(tuple(near(random, around, moments, *more, least=around.most // 2 + 1)), HORIZON)
@@ -265,6 +268,12 @@ def farewells(random: Random, victims: Sequence[str]) -> list[Call]:
     some = random.sample(list(victims), random.randint(1, len(victims)))
     earliest = random.choice([FIRST // MS + 200, HORIZON // MS - 100])
     return [shut_down(random.randrange(earliest, HORIZON // MS), b) for b in some]
+
+
+def restarts(random: Random, victims: Sequence[str]) -> list[Call]:
+    """Return calls that shut down brokers, perhaps repeatedly, in a run in which they soon restart."""
+    times = random.sample(range(FIRST // MS, HORIZON // MS - 100), random.randint(1, 4))
+    return [shut_down(at, random.choice(victims)) for at in times]
 
 
 SMALLER: Smaller = {"partitions": (None,), "snapshot_after": (None,), "unclean": (None,)}

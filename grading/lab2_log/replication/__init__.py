@@ -21,6 +21,7 @@ from grading.lab2_log.replication.unit_tests import (
     answering,
     asking,
     followers,
+    outages,
     specifications,
     three_brokers,
 )
@@ -128,7 +129,19 @@ _PART_B = Part(
                 unit_test("a fetch waits for exactly min_bytes", specifications.min_bytes),
             ),
         ),
-        _in_sync(6, SHRANK),
+        _in_sync(
+            6,
+            SHRANK,
+            unit_tests=(
+                unit_test(
+                    "a follower keeps its batches' offsets and epochs",
+                    followers.keeps_offsets_and_epochs,
+                ),
+                unit_test(
+                    "the leader is unreachable for a long time", outages.follower_keeps_asking
+                ),
+            ),
+        ),
         Promise(
             "RL-C1",
             "A follower must not flood the leader with fetch requests while there are no new records, or "

@@ -1,7 +1,8 @@
 """Builds the simulated cluster of parts 2B and 2C: the brokers, the grader's controller, a producer and a consumer.
 
 A scenario's ``shape`` may set ``brokers`` (their number), ``min_insync``, ``auto`` (whether the controller elects
-leaders by itself), ``log`` (fields of ``LogConfig``) and ``lag`` (``lag_time`` in milliseconds).
+leaders by itself), ``log`` (fields of ``LogConfig``), ``lag`` (``lag_time`` in milliseconds) and ``fetch_bytes``.
+It may also set the controller's ``rotation``, ``first_epoch`` and ``versions_per_epoch``.
 """
 
 from __future__ import annotations
@@ -29,6 +30,18 @@ def brokers(shape: dict[str, Any]) -> tuple[str, ...]:
     return tuple(f"b{n + 1}" for n in range(shape.get("brokers", 3)))
 
 
+def controller_config(
+    shape: dict[str, Any], names: tuple[str, ...], *, auto: bool
+) -> ControllerConfig:
+    return ControllerConfig(
+        names,
+        auto=auto,
+        rotation=shape.get("rotation", 0),
+        first_epoch=shape.get("first_epoch", 0),
+        versions_per_epoch=shape.get("versions_per_epoch"),
+    )
+
+
 def stage(solution: Solution, scenario: Scenario) -> Stage:
     """Return the simulation setup for a scenario: the brokers, the controller, a producer (``client``) and a
     consumer.
@@ -39,12 +52,13 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
         log=log_config(shape),
         min_insync=shape.get("min_insync", 2),
         lag_time=shape.get("lag", 300) * MS,
+        fetch_bytes=shape.get("fetch_bytes", BrokerConfig().fetch_bytes),
     )
     members = {
         "client": Member(Client, ClientConfig(names), "client"),
         "consumer": Member(Client, ClientConfig(names), "client"),
         "controller": Member(
-            Controller, ControllerConfig(names, auto=shape.get("auto", False)), "controller"
+            Controller, controller_config(shape, names, auto=shape.get("auto", False)), "controller"
         ),
     }
     broker = solution.module("broker").Broker

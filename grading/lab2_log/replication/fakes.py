@@ -1,8 +1,8 @@
 """The grader's controller for parts 2B and 2C, which elects leaders and updates the ISR by compare-and-set.
 
-This controller never fails. It elects a leader when a scenario calls :class:`Elect`. If ``auto`` is set, it also
-elects one from the ISR when the leader's heartbeats stop. It resends each new state until every broker has
-acknowledged it.
+This controller never fails, but it can raise its epoch as a successor would. It elects a leader when a scenario calls
+:class:`Elect`. If ``auto`` is set, it also elects one from the ISR when the leader's heartbeats stop. It resends each
+new state until every broker has acknowledged it.
 """
 
 from __future__ import annotations
@@ -48,6 +48,11 @@ class ControllerConfig(Config, frozen=True):
     partition: str = "orders-0"
     auto: bool = True
     dead_after: int = 180 * MS
+    rotation: int = 0
+    """The number of brokers that move from the start of the assignment to its end. ``brokers[0]`` still leads first."""
+    first_epoch: int = 0
+    versions_per_epoch: int | None = None
+    """The number of versions after which the controller epoch increases, or None if it never does."""
 
 
 class Look(Timer, frozen=True):
@@ -67,7 +72,10 @@ class Controller(Node):
 
     def on_start(self) -> None:
         brokers = self.config.brokers
-        self.current = PartitionState(self.config.partition, brokers, brokers[0], 0, brokers, 0)
+        replicas = brokers[self.config.rotation :] + brokers[: self.config.rotation]
+        self.current = PartitionState(
+            self.config.partition, replicas, brokers[0], self.config.first_epoch, replicas, 0
+        )
         self.acknowledged = dict.fromkeys(brokers, -1)
         self.lives = {}
         self.last = dict.fromkeys(brokers, 0)
@@ -75,10 +83,12 @@ class Controller(Node):
         self.set_timer(Look(), 60 * MS)
 
     def tell(self) -> None:
+        period = self.config.versions_per_epoch
+        epoch = 1 + (self.current.version // period if period else 0)
         for broker, version in self.acknowledged.items():
             if version < self.current.version:
                 life = self.lives.get(broker, FIRST_LIFE)
-                self.send(Address(broker), LeaderAndIsr(1, self.current, life))
+                self.send(Address(broker), LeaderAndIsr(epoch, self.current, life))
 
     def on_look(self, _: Look) -> None:
         self.set_timer(Look(), 60 * MS)

@@ -38,15 +38,20 @@ LOGS: tuple[dict[str, Any], ...] = ({}, {"segment_bytes": 300, "index_interval":
 
 
 def draw_b(random: Random) -> Scenario:
-    """Return a scenario for 2B: the leader never changes, but the network is unreliable and brokers are partitioned."""
+    """Return a scenario for 2B: the leader never changes, but brokers crash, pause or are partitioned."""
     shape = _shape(random, random.choice([1, 2, 2, 3, 3, 3, 3, 3, 3]), auto=False)
+    shape["first_epoch"] = random.choice([0, 1, 7])
     names = brokers(shape)
     others = [(name,) for name in names[1:]] + [names[1:] or ("consumer",), ("controller",)]
     links = [link for (other, *_) in others for link in (("b1", other), (other, "b1"))]
     around = Swarm(
         nodes=[*names, "controller", "client", "consumer"],
         targets=names,
-        kinds=[partition, *[on_link(*links), apart(*((("b1",), other) for other in others))] * 2],
+        kinds=[
+            partition,
+            random.choice([crash, power_failure, pause]),
+            *[on_link(*links), apart(*((("b1",), other) for other in others))] * 2,
+        ],
         horizon=HORIZON,
         most=5,
         outage=(random.choice([30, 200]) * MS, 600 * MS),
@@ -64,6 +69,7 @@ def draw_c(random: Random) -> Scenario:
     shape = _shape(random, random.choice([2, 3, 3, 3]), auto=True)
     if random.random() < 0.12:
         return _with_retention(random, shape)
+    shape["versions_per_epoch"] = random.choice([1, 3, 100])
     names = brokers(shape)
     splits = [((name,), tuple(other for other in names if other != name)) for name in names]
     deaf = on_link(*(("controller", name) for name in ("@leader", "@leader", *names)))
@@ -133,6 +139,9 @@ def _traffic(random: Random, addressees: tuple[str, ...]) -> list[Call]:
             if random.random() < 0.04:
                 more["damage"] = 1000 + random.randrange(5000)
             calls.append(append(at + gap * n, 0, random.choice([ALL, ALL, ALL, 1, 1, 0]), **more))
+    if random.random() < 0.1:
+        values = [f"r{n}" for n in range(300)]
+        calls.append(append(random.randrange(5, 100), 0, values=values))
     waits = random.choice([(0, 30), (0, 30, 200, 700), (400, 700)])
     for _ in range(random.choice([4, 8, 12])):
         wait = random.choice(waits) * MS
@@ -148,6 +157,8 @@ def _shape(random: Random, count: int, *, auto: bool) -> dict[str, Any]:
         "auto": auto,
         "lag": random.choice([150, 300]),
         "log": random.choice(LOGS),
+        "rotation": random.randrange(count),
+        "fetch_bytes": random.choice([200, 1000, 1000, 10_000]),
     }
 
 
@@ -170,14 +181,17 @@ def _drawn(
     noise = structs.replace(
         draw_noise(random, around), sync=random.choice([(2 * MS, 2 * MS), (1 * MS, 10 * MS)])
     )
-    if sum(len("".join(call.arguments.get("values", ()))) for call in calls) > 2_500:
+    is_busy = random.random() < 0.08
+    if is_busy or sum(len("".join(call.arguments.get("values", ()))) for call in calls) > 2_500:
         # On a slow network, a follower could not fetch these records within the time allowed for recovery.
         noise = structs.replace(noise, delay=(1 * MS, 3 * MS), sync=(2 * MS, 2 * MS))
     if random.random() < 0.3:
         faults += mishaps(random, _routes(brokers(shape)), 300 * MS)
     calls.sort(key=lambda call: call.at)
     # A run without the ending is much shorter, and still tests safety.
-    ending = _ending(HORIZON // MS) if random.random() < 0.6 else ()
+    ending = _ending(HORIZON // MS) if random.random() < 0.55 else ()
+    if is_busy:
+        ending = _busy_ending(HORIZON // MS)
     faults += clock_jumps(random, brokers(shape), [call.at for call in calls])
     return Scenario((*calls, *ending), Plan(tuple(faults), HORIZON), noise, shape)
 
@@ -185,6 +199,13 @@ def _drawn(
 def _ending(heal: int) -> tuple[Call, ...]:
     """Return one more append and a read of the whole log, long after the faults have ended at ``heal`` ms."""
     return append(heal + 900, "last", timeout=400 * MS), drain(heal + IN_TIME // MS)
+
+
+def _busy_ending(heal: int) -> tuple[Call, ...]:
+    """Like :func:`_ending`, but the writes continue while the brokers recover, too often for a long poll to expire."""
+    times = range(heal, heal + 1_000, 40)
+    writes = [append(at, f"busy {at}", timeout=400 * MS) for at in times]
+    return *writes, drain(heal + IN_TIME // MS)
 
 
 def load(n: int) -> Scenario:

@@ -124,7 +124,7 @@ def _elected(run: Run, found: Facts, before: Said, after: Said) -> Verdict:
 
 
 def _honest(found: Facts) -> Verdict:
-    """Check that no broker reports a clean shutdown after a crash."""
+    """Check ``Alive.previous``: "After a crash, it must be 0"."""
     for life in found.unclean_lives():
         if life.previous:
             return broken(

@@ -14,7 +14,7 @@ from distlab.faults import (
 )
 from distlab.grade.schedules import nth
 from grading.lab2_log.controller.cluster import CONTROLLERS
-from grading.lab2_log.controller.generate import elsewhere, prefer, shut_down
+from grading.lab2_log.controller.generate import elsewhere, prefer
 from grading.lab2_log.controller.schedules.building import (
     ALONE,
     BROKERS,
@@ -25,6 +25,7 @@ from grading.lab2_log.controller.schedules.building import (
     divided,
     schedule,
 )
+from grading.lab2_log.controller.schedules.shutdowns import RESTART, SHUTDOWNS
 from grading.lab2_log.replication.cluster import append, poll
 
 SCHEDULES = (
@@ -294,27 +295,7 @@ SCHEDULES = (
         lag=150,
         rest=400,
     ),
-    schedule(
-        "the last in-sync replica shuts down cleanly",
-        "It has lost nothing, so it can be elected when it returns.",
-        *FEW,
-        append(1_000, "alone", 1),
-        shut_down(1_200, "b3"),
-        faults=(dies(700, "b1"), dies(700, "b2")),
-        able=("b3",),
-        heal_at=1_500 * MS,
-    ),
-    schedule(
-        "all brokers shut down, one after the other",
-        "The last two brokers remain eligible, because nothing was committed without them.",
-        *FEW,
-        shut_down(800, "b1"),
-        append(1_000, 4, timeout=150 * MS),
-        shut_down(1_150, "b2"),
-        shut_down(1_350, "b3"),
-        able=("b2", "b3"),
-        heal_at=1_700 * MS,
-    ),
+    *SHUTDOWNS,
     *(
         schedule(
             f"all brokers lose power, and unclean elections are {'allowed' if unclean else 'disabled'}",
@@ -393,4 +374,5 @@ SCHEDULES = (
         able=BROKERS,
         heal_at=1_700 * MS,
     ),
+    RESTART,
 )

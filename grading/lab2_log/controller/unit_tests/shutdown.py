@@ -2,10 +2,23 @@
 
 from __future__ import annotations
 
+from itertools import product
+
 from distlab.core.effects import Effect, Stopped
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, require, sent
 from labs.lab2_log.brokers import Alive, BrokerConfig, ShutDown
+
+_UNREPORTED = (
+    "The broker shut down cleanly, but did not report that to the controller when it restarted after "
+    "a power failure. Each run of a broker has an ID. The first heartbeat must carry the ID of the "
+    "cleanly ended run in its `previous` field."
+)
+_CLAIMED = (
+    "The broker shut down cleanly, restarted, crashed and restarted again. Its heartbeat (Alive) "
+    "then claimed a clean shutdown, although it had just crashed. After a crash, the heartbeat's "
+    "`previous` field must be 0."
+)
 
 
 def _first_word(effects: list[Effect], when: str) -> Alive:
@@ -16,11 +29,7 @@ def _first_word(effects: list[Effect], when: str) -> Alive:
     return said[0]
 
 
-def farewells(solution: Solution) -> None:
-    """``Alive.previous`` must report a clean shutdown even after a power failure, and must be 0 after a crash."""
-    config = BrokerConfig(controllers=("k1",))
-    broker = Bench(solution.module("broker").Broker, config, "b1")
-    first = _first_word(broker.effects, "for the first time")
+def _shut_down(broker: Bench) -> None:
     _, effects = broker.call(ShutDown())
     if not isinstance(effects[-1], Stopped):
         raise Wrong(
@@ -30,22 +39,25 @@ def farewells(solution: Solution) -> None:
             "stopping as the last action",
             f"a different last action ({type(effects[-1]).__name__})",
         )
-    broker.crash()
-    second = _first_word(broker.start(), "after a clean shutdown")
-    is_told = second.previous == first.life
-    why = (
-        "The broker shut down cleanly, but did not report that to the controller when it restarted after "
-        "a power failure. Each run of a broker has an ID. The first heartbeat must carry the ID of the "
-        "cleanly ended run in its `previous` field."
-    )
-    require(is_told, why, f"previous={first.life}", f"previous={second.previous}")
-    broker.crash()
-    third = _first_word(broker.start(), "after a crash")
-    if third.previous != 0:
-        raise Wrong(
-            "The broker shut down cleanly, restarted, crashed and restarted again. Its heartbeat (Alive) "
-            "then claimed a clean shutdown, although it had just crashed. After a crash, the heartbeat's "
-            "`previous` field must be 0.",
-            "previous=0",
-            f"previous={third.previous}",
-        )
+
+
+def farewells(solution: Solution) -> None:
+    """``Alive.previous`` must report a clean shutdown even after a power failure, and must be 0 after a crash.
+
+    The test tries every sequence of four shutdowns and crashes that begins with a shutdown.
+    """
+    for later in product((False, True), repeat=3):
+        broker = Bench(solution.module("broker").Broker, BrokerConfig(controllers=("k1",)), "b1")
+        word = _first_word(broker.effects, "for the first time")
+        steps = []
+        for is_clean in (True, *later):
+            if is_clean:
+                _shut_down(broker)
+            broker.crash()
+            end = "a clean shutdown" if is_clean else "a crash"
+            steps.append(f"the broker restarts after {end}")
+            wanted = word.life if is_clean else 0
+            word = _first_word(broker.start(), f"after {end}")
+            why = _UNREPORTED if is_clean else _CLAIMED
+            got = f"previous={word.previous}"
+            require(word.previous == wanted, why, f"previous={wanted}", got, steps=steps)

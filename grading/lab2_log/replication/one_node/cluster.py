@@ -10,7 +10,6 @@ from distlab.grade.lab import Stage
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from grading.lab2_log.replication import cluster as whole
-from grading.lab2_log.replication.fakes import ControllerConfig
 from grading.lab2_log.replication.one_node import peers
 from grading.lab2_log.replication.one_node.histories import EPOCHS
 from grading.lab2_log.storage.fakes.clients import Client, ClientConfig
@@ -41,6 +40,8 @@ def stage(solution: Solution, scenario: Scenario) -> Stage:
             members[name] = Member(peers.Follower, role="model")
         controller = peers.ReelectingController if shape.get("auto") else peers.SteadyController
         until = last + 300 * MS
-    members["controller"] = Member(controller, ControllerConfig(names, auto=False), "controller")
+    members["controller"] = Member(
+        controller, whole.controller_config(shape, names, auto=False), "controller"
+    )
     operations = (*real.operations, peers.Pace)
     return replace(real, cluster=Cluster(members), operations=operations, until=until, settle=None)

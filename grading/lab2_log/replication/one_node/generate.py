@@ -47,6 +47,7 @@ def _leading(random: Random, elects: bool) -> Scenario:
     lag = random.choice([150, 150, 300, 700])
     count = random.choice([2, 3, 3, 4])
     shape = {"brokers": count, "min_insync": random.randint(1, count), "lag": lag, "auto": elects}
+    shape["rotation"] = random.randrange(count)
     length = 2 * lag + 300
     gap = length // random.choice([6, 15, 25])
     acks = random.choice([(1,), (1, 1, ALL), (0, 1, ALL, ALL)])

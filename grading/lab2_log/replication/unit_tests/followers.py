@@ -73,3 +73,34 @@ def has_what_it_says(solution: Solution) -> None:
         "records before it fetches past them."
     )
     broker.require(end >= said, why, f"log end offset {said}", f"log end offset {end}")
+
+
+def keeps_offsets_and_epochs(solution: Solution) -> None:
+    """A follower must "store each batch with ``partition.log.append_copy(disk, batch)``, and pass its header's
+    ``epoch`` and ``base_offset`` to ``record_epoch_start``", even if the batch is from an earlier epoch.
+    """
+    broker = Broker(solution, "b2")
+    broker.leads("b1", 5, "b1", "b2")
+    asked = broker.first_fetch()
+    wanted = [(0, 1), (2, 1), (4, 3), (6, 5)]
+    blob = codec.seal(codec.batch_of(["a", "b"], [], 1))
+    records = b"".join(codec.place(blob, base, epoch) for base, epoch in wanted)
+    answer = Fetched(asked.id, PARTITION, high_watermark=0, leader_epoch=5, records=records)
+    broker.receives("b1 answers b2's fetch with batches of the epochs 1, 1, 3 and 5", answer, "b1")
+    broker.wait(PROMPT)
+    view = broker.view()
+    stored = [(batch.base_offset, batch.epoch) for batch in view.batches]
+    broker.require(
+        stored == wanted,
+        "Follower b2 did not store the leader's batches with their offsets and epochs.",
+        f"batches (offset, epoch) {wanted}",
+        f"batches (offset, epoch) {stored}",
+    )
+    starts = [(1, 0), (3, 4), (5, 6)]
+    broker.require(
+        list(view.epochs) == starts,
+        "Follower b2 did not record where each epoch starts in its log. It must pass each batch's own "
+        "epoch and base offset to record_epoch_start.",
+        f"the starts (epoch, offset) {starts}",
+        f"the starts (epoch, offset) {list(view.epochs)}",
+    )
