@@ -4,11 +4,11 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from distlab.core import MS
+from distlab.core import MS, SECOND
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong
 from grading.lab2_log.controller.facts import contrast
-from grading.lab2_log.controller.unit_tests.controller import in_office
+from grading.lab2_log.controller.unit_tests.controller import Controller
 from labs.lab2_log.brokers import AlterPartition
 
 
@@ -16,7 +16,10 @@ def invalid_proposals(solution: Solution) -> None:
     """The controller "must accept a request only if its sender is the leader and its epoch and version are current.
     Any other request, including one for an unknown partition, must change nothing".
     """
-    controller, state = in_office(solution)
+    controller = Controller(solution)
+    controller.pass_time(SECOND)
+    if (state := controller.state) is None or not state.leader:
+        return  # RL-L4 covers a controller that elects no leader.
     valid = AlterPartition(0, state.partition, state.leader_epoch, state.isr[:2], state.version)
     follower = next(broker for broker in state.replicas if broker != state.leader)
     requests = {
