@@ -10,11 +10,13 @@ from distlab.explore import Finding, explore
 from distlab.faults import At, Crash, Fault, Plan
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
-from distlab.grade.solution import load_lab
+from distlab.grade.solution import load_lab, load_solution
+from distlab.grader.engine.grading import Grading
 from distlab.grader.sandbox.solution import load_sandboxed
 from distlab.grader.stages.exhaustive import search
 from grading.lab2_log.controller import PART_E, cluster, model
 from grading.lab2_log.controller.generate import ending
+from grading.lab2_log.controller.schedules.shutdowns import RESTART
 from grading.lab2_log.replication.cluster import append
 from tests.labs.lab2 import Modules, broker, sent, state
 from tests.labs.lab2 import lab as lab  # a fixture
@@ -198,3 +200,11 @@ def test_a_cluster_loses_its_controller_and_its_leader(lab: Modules) -> None:
     assert (state.leader, state.isr) == ("b2", ("b2", "b3"))
     active = [a for a, p in run.probes.items() if getattr(p, "is_active", False)]
     assert len(active) == 1
+
+
+@pytest.mark.parametrize("bug", ["keeps-its-farewell", "says-farewell-at-once"])
+def test_a_run_shows_a_crash_that_is_taken_for_a_clean_shutdown(bug):
+    log_lab = load_lab("2")
+    grading = Grading(log_lab, PART_E, load_solution(log_lab, PART_E, f"mutant:{bug}"), keep=False)
+    broken = grading.look(RESTART.name, RESTART.scenario)
+    assert "told the controller that it had shut down cleanly" in broken.reason

@@ -86,8 +86,9 @@ def keeps_offsets_and_epochs(solution: Solution) -> None:
     blob = codec.seal(codec.batch_of(["a", "b"], [], 1))
     records = b"".join(codec.place(blob, base, epoch) for base, epoch in wanted)
     answer = Fetched(asked.id, PARTITION, high_watermark=0, leader_epoch=5, records=records)
+    since = len(broker.effects)
     broker.receives("b1 answers b2's fetch with batches of the epochs 1, 1, 3 and 5", answer, "b1")
-    broker.wait(PROMPT)
+    fetch = broker.await_fetch(EpochEnd(5, 8), since)
     view = broker.view()
     stored = [(batch.base_offset, batch.epoch) for batch in view.batches]
     broker.require(
@@ -96,6 +97,8 @@ def keeps_offsets_and_epochs(solution: Solution) -> None:
         f"batches (offset, epoch) {wanted}",
         f"batches (offset, epoch) {stored}",
     )
+    if not view.epochs and fetch is not None and fetch.last_epoch == 5:
+        return  # The broker reads the epochs from its log, and needs no cache.
     starts = [(1, 0), (3, 4), (5, 6)]
     broker.require(
         {*starts} <= {*view.epochs},
