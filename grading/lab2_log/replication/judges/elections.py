@@ -211,19 +211,21 @@ def reconciles_in_time(run: Run) -> Verdict:
     )
     rounds: Counter[tuple[str, int, int]] = Counter()
     last: dict[tuple[str, int, int], int] = {}
-    first_sent: dict[tuple[str, int, int], int] = {}
+    first_sent: dict[tuple[str, int, int], tuple[int, int]] = {}
     for event in run.trace.sent(Fetch, OffsetForEpoch):
-        first_sent.setdefault((event.node, event.incarnation, event.what.id), event.id)
+        request = event.node, event.incarnation, event.what.id
+        first_sent.setdefault(request, (event.id, event.what.leader_epoch))
     for event in run.trace.of(Kind.DELIVER):
         answer = event.what
         is_cut = (isinstance(answer, EpochOffset) and answer.error == NONE) or (
             isinstance(answer, Fetched) and answer.diverging is not None
         )
         if is_cut:
-            told = facts(run).known((event.node, event.incarnation), event.id)
-            key = event.node, event.incarnation, told.leader_epoch if told else NO_EPOCH
+            # A late reply counts for the epoch of its request.
+            request = event.node, event.incarnation, answer.id
+            asked_at, epoch = first_sent.get(request, (0, NO_EPOCH))
+            key = event.node, event.incarnation, epoch
             # The answers to several copies of one request, which a fault has held back, are one round trip.
-            asked_at = first_sent.get((event.node, event.incarnation, answer.id), 0)
             if key not in last or asked_at > last[key]:
                 rounds[key] += 1
                 last[key] = event.id
