@@ -83,7 +83,7 @@ def _lives(module: Any) -> None:
                 f"{counted(done, 'completed disk sync')}"
             )
             for left, names in crash_results(min(len(bodies) - safe, 3)):
-                for then, is_forced in product(WORST, (False, True)):
+                for then, is_forced, is_recovered in SECOND_CRASHES:
                     disk = CrashingDisk()
                     wal, _ = module.open_wal(disk, PATH)
                     _run(wal, disk, script)
@@ -91,6 +91,8 @@ def _lives(module: Any) -> None:
                     disk.crash(left, names)
                     wal, found = module.open_wal(disk, PATH)
                     _is_prefix(words, found, bodies, safe)
+                    if is_recovered:
+                        disk.complete(len(disk.under_way))
                     wal.append(disk, b"xxxx")
                     if is_forced:
                         wal.force(disk)
@@ -110,6 +112,15 @@ def _lives(module: Any) -> None:
 WORST = ((0.0, 1.0, 0.0), (0.0, 1.0, 1.0), (0.0, 0.0, 1.0), (1.0, 0.0, 1.0), (1.0, 1.0, 0.6))
 """The fractions of the unsynced writes that survive the second crash: recovery's truncation, if any, and two
 records.
+"""
+
+SECOND_CRASHES = (
+    *product(WORST, (False, True), [False]),
+    *product([(0.0, 1.0), (0.6, 1.0)], [False], [True]),
+)
+"""What survives the second crash, whether its first record was forced, and whether recovery's syncs had completed.
+
+While such a sync is in progress, no later record can survive.
 """
 
 
