@@ -20,7 +20,7 @@ PART = Part(
     failure_model=failure_models.BIDS,
     schedules=SCHEDULES,
     generate=generate,
-    runs=35,
+    runs=33,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -20,7 +20,7 @@ PART = Part(
     failure_model=failure_models.JOBS,
     schedules=SCHEDULES,
     generate=generate,
-    runs=60,
+    runs=57,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -9,7 +9,7 @@ from distlab.grade.schedules import crash, from_steps
 from grading.lab14_sockets.failure_models import JOBS
 from grading.lab14_sockets.jobs.cluster import WORKERS
 from grading.lab14_sockets.shared.cluster import ask
-from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_times
+from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_outage, draw_times
 
 
 def generate(random: Random) -> Scenario:
@@ -69,10 +69,18 @@ def _bursts(random: Random) -> Scenario:
     lengths += [3000] * random.randint(0, 2)
     random.shuffle(lengths)
     times = draw_times(random, len(lengths), end)
+    faults = draw_faults(random, JOBS, "broker", WORKERS[:workers], end)
+    heal_at = (end + 4000) * MS
+    if random.random() < 0.2:
+        victims = random.sample(WORKERS[:workers], random.choice([1, workers]))
+        heal_at = JOBS.ends_by
+        del faults[random.choice([0, 2]) :]
+        faults += draw_outage(random, JOBS, "broker", victims, end, heal_at)
+        times[-1] = random.randrange(end, heal_at // MS)
     return from_steps(
         *(ask(at, "broker", job=f"job{n}", ms=lengths[n]) for n, at in enumerate(times)),
-        *draw_faults(random, JOBS, "broker", WORKERS[:workers], end),
-        heal_at=(end + 4000) * MS,
+        *faults,
+        heal_at=heal_at,
         noise=draw_noise(random),
         workers=workers,
         limit=random.choice([1, 2, 4, 8]),

@@ -8,13 +8,32 @@ from distlab.grade.schedules import from_steps, late
 from grading.lab14_sockets.failure_models import SCORES
 from grading.lab14_sockets.scores.cluster import score
 from grading.lab14_sockets.shared.cluster import ask
-from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_times
+from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_outage, draw_times
 
 TEAMS = ("owls", "bats", "émus")
 
 
 def generate(random: Random) -> Scenario:
-    return _slow_link(random) if random.random() < 0.15 else _any_faults(random)
+    (draw,) = random.choices([_slow_link, _long_outage, _any_faults], weights=[15, 15, 70])
+    return draw(random)
+
+
+def _long_outage(random: Random) -> Scenario:
+    """The game and the reads go on while a fault lasts for most of the time that the failure model allows."""
+    last = SCORES.ends_by // MS
+    # No read may begin later than a fault may end, so only the shorter outage shows that the mirror catches up.
+    end = random.choice([last, last - 4500, last - 4500])
+    times = [1, *draw_times(random, random.randint(4, 20), end)]
+    reads = [*random.sample(range(end), 10), last]
+    return from_steps(
+        *(score(at, random.choice(TEAMS), random.randint(-2, 5)) for at in times if at < end),
+        *(ask(at, "mirror") for at in reads),
+        *draw_faults(random, SCORES, "mirror", ["board"], 2000)[: random.choice([0, 2])],
+        *draw_outage(random, SCORES, "mirror", ["board"], 2000, end * MS),
+        heal_at=end * MS,
+        noise=draw_noise(random),
+        lag=random.choice([0, 300]),
+    )
 
 
 def _slow_link(random: Random) -> Scenario:

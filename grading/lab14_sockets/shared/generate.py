@@ -4,7 +4,20 @@ from collections.abc import Sequence
 from random import Random
 
 from distlab.core import MS
-from distlab.faults import At, Clog, Crash, Cut, Delay, Drop, Fault, Noise, Nth, Pause
+from distlab.faults import (
+    AnyAction,
+    At,
+    Clog,
+    Crash,
+    Cut,
+    Delay,
+    Doing,
+    Drop,
+    Fault,
+    Noise,
+    Nth,
+    Pause,
+)
 from distlab.grade.draw import logarithmic
 from distlab.grade.failure_model import FailureModel
 
@@ -34,6 +47,33 @@ def draw_faults(
             choices.append([Fault(at, Pause(node, length))])
         faults += random.choice(choices)
     return faults
+
+
+def draw_outage(
+    random: Random, model: FailureModel, hub: str, peers: Sequence[str], end: int, heal_at: int
+) -> list[Fault]:
+    """Return one long fault of the same kind for each peer. It often lasts until ``heal_at``, in microseconds.
+
+    It begins in the first ``end`` milliseconds, or at one of the first messages, when the connection already exists.
+    """
+    start = random.randrange(end)
+    longest = heal_at - start * MS
+    length = random.choice([longest, longest, random.randint(longest // 3, longest)])
+    # A cut holds messages like a clog, but its retransmissions would use up a correct program's limit of events.
+    kind = random.choice([Clog, Pause, Crash])
+    is_outward, is_timed = random.random() < 0.6, random.random() < 0.2
+    number = random.choice([1, 1, 2])
+    faults = []
+    for peer in peers:
+        node, other = (hub, peer) if is_outward else (peer, hub)
+        action: AnyAction = Clog(node, other, length)
+        if kind is Pause and model.of(Pause, node):
+            action = Pause(node, length)
+        elif kind is Crash and model.of(Crash, node):
+            action = Crash(node, length)
+        when = At(start * MS) if is_timed else Doing(node, "send", "Frames", number)
+        faults.append(Fault(when, action))
+    return list(dict.fromkeys(faults))
 
 
 def draw_noise(random: Random) -> Noise:

@@ -20,7 +20,7 @@ PART = Part(
     failure_model=failure_models.TICKETS,
     schedules=SCHEDULES,
     generate=generate,
-    runs=60,
+    runs=56,
     record=RECORD_MESSAGES,
     promises=(
         Promise(

@@ -7,7 +7,7 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import from_steps
 from grading.lab14_sockets.failure_models import TICKETS
 from grading.lab14_sockets.shared.cluster import ask
-from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_times
+from grading.lab14_sockets.shared.generate import draw_faults, draw_noise, draw_outage, draw_times
 from grading.lab14_sockets.tickets.cluster import KIOSKS
 
 
@@ -23,4 +23,9 @@ def generate(random: Random) -> Scenario:
         n = random.randint(1, 2)
         calls.append(ask(random.randrange(end), "office", id=f"web-{n}", customer="eve", seats=n))
     faults = draw_faults(random, TICKETS, "office", kiosks, end)
-    return from_steps(*calls, *faults, heal_at=(end + 4000) * MS, noise=draw_noise(random))
+    heal_at = (end + 4000) * MS
+    if end <= 3000 and random.random() < 0.55:
+        heal_at = TICKETS.ends_by
+        del faults[random.choice([0, 2]) :]
+        faults += draw_outage(random, TICKETS, "office", kiosks, end, heal_at)
+    return from_steps(*calls, *faults, heal_at=heal_at, noise=draw_noise(random))

@@ -33,6 +33,24 @@ mutants.edit(
     breaks="SK-S2",
 )
 mutants.edit(
+    "starts-over-after-ten-seconds",
+    "kiosk",
+    "Connects again for each attempt, and takes a new ID after 10 seconds without a reply.",
+    ("import uuid", "import sys\nimport uuid"),
+    (
+        "while True:\n        office",
+        """for attempt in range(1, 10**9):
+        if attempt % 34 == 0:
+            order["id"] = uuid.uuid4().hex
+        if attempt > 1:
+            office.close(linger=0)
+        office = zmq.Context.instance().socket(zmq.DEALER)
+        office.connect(sys.argv[2])
+        office""",
+    ),
+    breaks="SK-S2",
+)
+mutants.edit(
     "counts-from-zero-again",
     "kiosk",
     "Numbers its orders, and so reuses their IDs after a restart.",

@@ -10,7 +10,7 @@ from distlab.trace import Kind
 from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.end_to_end import unit_tests
 from grading.lab5_streaming.end_to_end.cluster import cluster
-from grading.lab5_streaming.end_to_end.generate import generate, simpler
+from grading.lab5_streaming.end_to_end.generate import generate, generate_for_sinks, simpler
 from grading.lab5_streaming.end_to_end.judges import promises, situations
 from grading.lab5_streaming.end_to_end.schedules import SINKS, SOURCES, load
 from grading.lab5_streaming.own_job import WHOLE_JOB
@@ -43,10 +43,10 @@ PART_E1 = Part(
     modules=("sinks", "pipeline"),
     cluster=cluster,
     failure_model=failure_models.END_TO_END,
-    generate=generate,
+    generate=generate_for_sinks,
     schedules=SINKS,
     faults=frozenset((FaultKind.POWER,)),
-    runs=80,
+    runs=72,
     simpler=simpler,
     record=RECORD,
     promises=(

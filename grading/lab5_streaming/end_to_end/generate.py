@@ -10,7 +10,9 @@ from msgspec import structs
 
 from distlab.core import MS
 from distlab.faults import At, Crash, Delay, Doing, Drop, Fault, Noise, Nth
+from distlab.grade.draw import logarithmic
 from distlab.grade.scenario import Scenario
+from grading.lab5_streaming.end_to_end.fakes import PERIOD
 from grading.lab5_streaming.end_to_end.schedules import partition, scenario
 
 
@@ -57,6 +59,40 @@ def generate(random: Random) -> Scenario:
         faults += [Fault(Nth("coordinator", chain, n, name), random.choice(fates)) for n in numbers]
     noise = Noise(seed=random.randrange(1 << 30), delay=random.choice([(MS, MS), (MS, 5 * MS)]))
     return scenario(*partitions, faults=tuple(faults), noise=noise, chains=chains, bounded=bounded)
+
+
+def generate_for_sinks(random: Random) -> Scenario:
+    """Return a scenario of part 5E1, in which a sink may also accumulate many prepared transactions."""
+    return _backlog(random) if random.random() < 0.15 else generate(random)
+
+
+def _backlog(random: Random) -> Scenario:
+    """Return a scenario in which chain-0 takes many snapshots without learning of a completion, while records arrive.
+
+    Either its notifications are lost, or another chain holds the checkpoints up. It may then crash while it commits.
+    """
+    first, length = (
+        random.randint(1, 3),
+        random.choice([random.randint(2, 12), random.randint(12, 30)]),
+    )
+    numbers, end = range(first, first + length), (first + length + 1) * PERIOD
+    chains, faults = random.choice(
+        [
+            (1, [Fault(Nth("coordinator", "chain-0", n, "Completed"), Drop()) for n in numbers]),
+            (2, [Fault(Nth("coordinator", "chain-1", n, "Trigger"), Drop()) for n in numbers]),
+            (2, [Fault(At(first * PERIOD), Crash("chain-1", length * PERIOD))]),
+        ]
+    )
+    if random.random() < 0.8:
+        commit = first - 1 + random.choice([1, logarithmic(random, 1, length)])
+        crash = Crash("chain-0", random.choice([1, 30, 100]) * MS)
+        faults.append(Fault(Doing("chain-0", "store", "tx/committed/", commit), crash))
+    pace = random.choice([30, 40, 70])
+    logs = [partition(n, log=end // (pace * MS), pace=pace) for n in range(chains)]
+    noise = Noise(seed=random.randrange(1 << 30), delay=random.choice([(MS, MS), (MS, 5 * MS)]))
+    return scenario(
+        *logs, faults=tuple(faults), noise=noise, chains=chains, faults_begin_by=end + PERIOD
+    )
 
 
 def _retimed(random: Random, rows: list[list[Any]], bounded: bool) -> list[list[Any]]:

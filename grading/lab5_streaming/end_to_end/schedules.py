@@ -47,10 +47,11 @@ def scenario(
     noise: Noise | None = None,
     chains: int = 1,
     bounded: bool = False,
+    faults_begin_by: int = 400 * MS,
 ) -> Scenario:
     rows = sorted((row for rows in partitions for row in rows), key=lambda row: row[0])
     shape = {"chains": chains, "bounded": bounded, "rows": rows}
-    heal_at = 400 * MS + downtime_of(Plan(faults)) if faults else None
+    heal_at = faults_begin_by + downtime_of(Plan(faults)) if faults else None
     return Scenario((), Plan(faults, heal_at), noise or Noise(), shape)
 
 

@@ -113,6 +113,26 @@ class ReconstructsOneLevel(Lineage):
 
 
 @mutant("RY-L4")
+class StopsAtUnfinishedTask(Lineage):
+    """The walk through the lineage ends at the first task that is already running again, and skips other arguments."""
+
+    def recover(self, object_id):
+        needed = [object_id]
+        while needed:
+            object_id = needed.pop()
+            task = self.tasks.get(self.entry(object_id).task)
+            if self.is_available(object_id):
+                continue
+            if task and task.state is not State.FINISHED:
+                return
+            if task and self._may_run_again(task):
+                self.resubmit(task)
+                needed += task.spec.args
+            else:
+                super().recover(object_id)
+
+
+@mutant("RY-L4")
 class RetryIgnoresLostArguments(Lineage):
     """The head resubmits the task of a dead node, but does not recover the arguments that were lost with it."""
 
