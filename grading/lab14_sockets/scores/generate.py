@@ -14,7 +14,7 @@ TEAMS = ("owls", "bats", "émus")
 
 
 def generate(random: Random) -> Scenario:
-    (draw,) = random.choices([_slow_link, _long_outage, _any_faults], weights=[15, 15, 70])
+    (draw,) = random.choices([_slow_link, _long_outage, _any_faults], weights=[15, 20, 65])
     return draw(random)
 
 

@@ -52,7 +52,7 @@ def draw_faults(
 def draw_outage(
     random: Random, model: FailureModel, hub: str, peers: Sequence[str], end: int, heal_at: int
 ) -> list[Fault]:
-    """Return one long fault of the same kind for each peer. It often lasts until ``heal_at``, in microseconds.
+    """Return a long fault, or a long series of losses, for each peer. It often lasts until ``heal_at``.
 
     It begins in the first ``end`` milliseconds, or at one of the first messages, when the connection already exists.
     """
@@ -60,12 +60,16 @@ def draw_outage(
     longest = heal_at - start * MS
     length = random.choice([longest, longest, random.randint(longest // 3, longest)])
     # A cut holds messages like a clog, but its retransmissions would use up a correct program's limit of events.
-    kind = random.choice([Clog, Pause, Crash])
-    is_outward, is_timed = random.random() < 0.6, random.random() < 0.2
+    kind = random.choice([Clog, Drop, Pause, Crash])
+    is_outward, is_timed = random.random() < 0.5, random.random() < 0.2
     number = random.choice([1, 1, 2])
     faults = []
     for peer in peers:
         node, other = (hub, peer) if is_outward else (peer, hub)
+        if kind is Drop and model.of(Drop, node, other):
+            numbers = range(number, number + length // (250 * MS))
+            faults += [Fault(Nth(node, other, n, "Frames"), Drop()) for n in numbers]
+            continue
         action: AnyAction = Clog(node, other, length)
         if kind is Pause and model.of(Pause, node):
             action = Pause(node, length)

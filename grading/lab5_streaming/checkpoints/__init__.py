@@ -47,7 +47,10 @@ PART_D1 = Part(
     cluster=cluster,
     failure_model=failure_models.CHECKPOINTS,
     generate=partial(
-        generate, modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE), fault_free_share=0.1
+        generate,
+        modes=(Mode.ALIGNED, Mode.ALIGNED, Mode.AT_LEAST_ONCE),
+        fault_free_share=0.1,
+        extreme_share=0.3,
     ),
     schedules=BARRIERS,
     steps=BARRIER_STEPS,
@@ -94,7 +97,7 @@ PART_D2 = Part(
     enumerates_crashes=True,
     cluster=cluster,
     failure_model=failure_models.CHECKPOINTS,
-    generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1),
+    generate=partial(generate, modes=tuple(Mode), fault_free_share=0.1, extreme_share=0.35),
     schedules=COORDINATING,
     steps=COORDINATOR_STEPS,
     faults=ALL_FAULTS,

@@ -112,5 +112,6 @@ def deadline_of(scenario: Scenario) -> int:
     records = shape["records"] * shape["sources"]
     wire = 2 * noise.delay[1] + (50 * MS if noise.straggle or noise.loss else 0)
     work = records * (sum([*shape["pace"].values(), *shape["slow"].values()]) * MS + wire)
-    checkpoints = 2 * (min(shape["interval"], 1000) + shape["timeout"]) * MS
+    attempts = max(2, shape.get("odd", 0))
+    checkpoints = attempts * (min(shape["interval"], 1000) + shape["timeout"]) * MS
     return (scenario.plan.heal_at or 0) + 2 * work + checkpoints + SECOND

@@ -8,9 +8,11 @@ from typing import Any
 
 from msgspec import structs
 
-from distlab.core import MS
-from distlab.faults import At, Clog, Fault, Plan
+from distlab.core import MS, SECOND
+from distlab.faults import AnyAction, At, Clog, Crash, Doing, Fault, Partition, Pause, Plan
+from distlab.faults.timeouts import SILENCE
 from distlab.grade import draw
+from distlab.grade.failure_model import WHILE_SESSIONS_LAST
 from distlab.grade.scenario import Scenario
 from distlab.grade.smaller import Smaller
 from grading.lab5_streaming.checkpoints.cluster import COORDINATOR, DEFAULTS, HORIZON, job_of
@@ -18,10 +20,17 @@ from labs.lab5_streaming.checkpoints import Mode
 
 STEPS = (("store", ""), ("store", ""), ("send", "Trigger"), ("send", "Complete"), ("send", "Abort"))
 """The coordinator's steps in a checkpoint."""
+EXTREMES = ("inputs", "timers", "declines", "outage")
 
 
-def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> Scenario:
-    """Return a random job in one of ``modes``. ``fault_free_share`` is the fraction of scenarios without failures."""
+def generate(
+    random: Random, modes: Sequence[Mode], fault_free_share: float, extreme_share: float = 0.0
+) -> Scenario:
+    """Return a random job in one of ``modes``.
+
+    ``fault_free_share`` is the fraction of scenarios without failures. In about ``extreme_share`` of all scenarios,
+    either one size or the duration of a fault is far above the usual.
+    """
     shape: dict[str, Any] = {
         **DEFAULTS,
         "mode": str(random.choice(list(modes))),
@@ -44,6 +53,17 @@ def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> 
         shape["odd"] = random.choice([1, 2])
     if random.random() < 0.25:
         shape["side"] = random.choice(["first", "last"])
+    extreme = random.choice(EXTREMES) if extreme_share and random.random() < extreme_share else None
+    if extreme == "inputs":
+        shape |= {"sources": random.randint(7, 10), "relays": 0, "tallies": 1}
+        shape |= {"records": 5, "size": 1, "interval": 20, "pace": {"numbers": 15}}
+    elif extreme == "timers":
+        shape |= {"sources": 2, "relays": 0, "tallies": 1, "timeout": 2000, "interval": 20}
+        shape |= {"records": 150, "size": 75, "keys": 150}
+        shape |= {"pace": {"numbers": 5}, "slow": {"numbers-0": 60}}
+    elif extreme == "declines" and shape["mode"] != Mode.UNALIGNED:
+        shape |= {"relays": 1, "odd": random.randint(4, 12), "records": 6}
+        fault_free_share = 0.7  # The time until the next checkpoint is bounded only without faults.
     tasks = [str(address) for address in job_of(shape).deploy()]
     swarm = draw.Swarm(
         nodes=[*tasks, COORDINATOR],
@@ -56,11 +76,34 @@ def generate(random: Random, modes: Sequence[Mode], fault_free_share: float) -> 
     noise = structs.replace(draw.draw_noise(random, swarm), loss=0.0, duplicate=0.0)
     if shape["timeout"] < 1000:  # a checkpoint must still be able to complete
         noise = structs.replace(noise, delay=(MS, min(5 * MS, noise.delay[1])))
+    if extreme == "timers":  # Most timers are pending in the first checkpoint.
+        crash = Crash(random.choice(tasks), random.choice([5, 100]) * MS)
+        fault = Fault(Doing(COORDINATOR, "send", "Complete", len(tasks)), crash)
+        return Scenario((), Plan((fault,), HORIZON), noise, shape)
+    if extreme == "outage":
+        return Scenario((), _long_outage(random, swarm, shape), noise, shape)
     if random.random() < fault_free_share:
         return Scenario((), Plan(), structs.replace(noise, straggle=0.0), shape)
     if random.random() < 0.25:
         return Scenario((), draw.draw_plan(random, swarm), noise, shape)
     return Scenario((), Plan(_delays_and_crashes(random, swarm, shape), HORIZON), noise, shape)
+
+
+def _long_outage(random: Random, swarm: draw.Swarm, shape: dict[str, Any]) -> Plan:
+    """Return a plan in which a fault outlasts many checkpoints' timeouts, or a node is gone until its sessions end."""
+    start, node = random.randrange(20 * MS, 150 * MS), random.choice(swarm.nodes)
+    if node != COORDINATOR and (shape["timeout"] < 1000 or random.random() < 0.5):
+        length = random.randint(4, 12) * (shape["interval"] + shape["timeout"]) * MS
+        length = min(length, WHILE_SESSIONS_LAST)
+        stalls: list[AnyAction] = [Pause(node, length), Clog(node, COORDINATOR, length)]
+        action = random.choice(stalls)
+    elif shape["timeout"] > 1000:
+        length = SILENCE + random.randrange(3 * SECOND)
+        action = Partition(((node,), tuple(n for n in swarm.nodes if n != node)), length)
+    else:
+        length = random.randrange(SECOND, 3 * SECOND)
+        action = Crash(node, length)
+    return Plan((Fault(At(start), action),), start + length)
 
 
 def _delays_and_crashes(

@@ -8,7 +8,7 @@ from distlab.grade.unit_tests import unit_test
 from distlab.trace import Kind
 from grading.lab5_streaming import failure_models
 from grading.lab5_streaming.event_time.cluster import cluster
-from grading.lab5_streaming.event_time.generate import SMALLER, generate
+from grading.lab5_streaming.event_time.generate import SMALLER, generate, generate_for_watermarks
 from grading.lab5_streaming.event_time.judges import watermarks, windows
 from grading.lab5_streaming.event_time.schedules import WATERMARKS, WINDOWS
 from grading.lab5_streaming.event_time.steps import WATERMARK_STEPS
@@ -39,11 +39,11 @@ PART_B1 = Part(
     modules=("watermarks", "timed"),
     cluster=cluster,
     failure_model=failure_models.CHANNELS,
-    generate=generate,
+    generate=generate_for_watermarks,
     schedules=WATERMARKS,
     steps=WATERMARK_STEPS,
     faults=frozenset((FaultKind.MESSAGES, FaultKind.PAUSE, FaultKind.CLOCK)),
-    runs=70,
+    runs=64,
     smaller=SMALLER,
     record=RECORD,
     promises=(

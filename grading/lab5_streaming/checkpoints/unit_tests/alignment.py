@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Sequence
+from string import ascii_lowercase
 from typing import Any
 
 from distlab.core import Address
@@ -44,7 +45,10 @@ def _correct_states(steps: tuple[Step, ...], channels: int) -> list[tuple[list[i
 
 
 def every_order(solution: Solution) -> None:
-    """Check every order of two checkpoints' barriers on one to three channels, with and without aborts."""
+    """Check every order of two checkpoints' barriers on one to three channels, with and without aborts.
+
+    On 20 channels, check one order.
+    """
     make = solution.module("barriers").Alignment
     scopes: list[dict[str, tuple[int, ...]]] = [
         {"a": (1, 2)},
@@ -57,6 +61,7 @@ def every_order(solution: Solution) -> None:
         channels = len(scope) - ("abort" in scope)
         for steps in orders(scope):
             _compare(make(channels), steps, channels)
+    _compare(make(20), tuple((name, n) for n in (1, 2) for name in ascii_lowercase[:20]), 20)
 
 
 def _named(noun: str, items: Sequence[object]) -> str:

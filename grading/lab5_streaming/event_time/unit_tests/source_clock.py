@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from distlab.core import MS
+from distlab.core import MS, SECOND
+from distlab.grade.narrator import counted
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Wrong
 from grading.lab5_streaming.event_time.judges.oracle import SOURCE_DELAY
@@ -104,19 +105,26 @@ def silence(solution: Solution) -> None:
             "the status 'idle'",
             in_words(found),
         )
-    young = solution.module("watermarks").SourceClock(1, 0, 100, 1000)
-    for now, expected in ((1099, []), (1100, [("idle", 1)])):
-        found = as_pairs(young.tick(now))
+    for partitions, idle_after in ((1, 100), (20, 100), (2, 60 * SECOND)):
+        _check_silent_start(solution, partitions, idle_after)
+    _check_end(late, True, "a source that had declared itself idle")
+
+
+def _check_silent_start(solution: Solution, partitions: int, idle_after: int) -> None:
+    """Check the sentence "Without any events, you must count from the source's opening"."""
+    clock = solution.module("watermarks").SourceClock(partitions, 0, idle_after, 1000)
+    due = 1000 + idle_after
+    for now, expected in ((due - 1, []), (due, [("idle", 1)])):
+        found = as_pairs(clock.tick(now))
         # Repeating the status 'active' changes nothing.
         if bool(dict(found).get("idle")) != bool(expected):
             raise Wrong(
                 f"SourceClock.tick() returned {in_words(found)} at time {now}, for a source that has had no "
-                "records since it started at time 1000. The idle timeout is 100, so the source must report "
-                "itself as idle at exactly time 1100.",
+                f"records since it started at time 1000. It has {counted(partitions, 'partition')}. The idle "
+                f"timeout is {idle_after}, so the source must report itself as idle at exactly time {due}.",
                 in_words(expected),
                 in_words(found),
             )
-    _check_end(late, True, "a source that had declared itself idle")
 
 
 def _check_end(clock: Any, is_idle: bool, what: str) -> None:
