@@ -20,7 +20,7 @@ from labs.lab5_streaming.checkpoints import Mode
 
 STEPS = (("store", ""), ("store", ""), ("send", "Trigger"), ("send", "Complete"), ("send", "Abort"))
 """The coordinator's steps in a checkpoint."""
-EXTREMES = ("inputs", "timers", "declines", "outage")
+EXTREMES = ("inputs", "timers", "timers", "declines", "outage")
 
 
 def generate(
