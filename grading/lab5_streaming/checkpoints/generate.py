@@ -62,7 +62,7 @@ def generate(
         shape |= {"records": 150, "size": 75, "keys": 150}
         shape |= {"pace": {"numbers": 5}, "slow": {"numbers-0": 60}}
     elif extreme == "declines" and shape["mode"] != Mode.UNALIGNED:
-        shape |= {"relays": 1, "odd": random.randint(4, 12), "records": 6}
+        shape |= {"relays": 1, "odd": random.randint(6, 16), "records": 6}
         fault_free_share = 0.7  # The time until the next checkpoint is bounded only without faults.
     tasks = [str(address) for address in job_of(shape).deploy()]
     swarm = draw.Swarm(
@@ -93,7 +93,7 @@ def _long_outage(random: Random, swarm: draw.Swarm, shape: dict[str, Any]) -> Pl
     """Return a plan in which a fault outlasts many checkpoints' timeouts, or a node is gone until its sessions end."""
     start, node = random.randrange(20 * MS, 150 * MS), random.choice(swarm.nodes)
     if node != COORDINATOR and (shape["timeout"] < 1000 or random.random() < 0.5):
-        length = random.randint(4, 12) * (shape["interval"] + shape["timeout"]) * MS
+        length = random.randint(6, 16) * (shape["interval"] + shape["timeout"]) * MS
         length = min(length, WHILE_SESSIONS_LAST)
         stalls: list[AnyAction] = [Pause(node, length), Clog(node, COORDINATOR, length)]
         action = random.choice(stalls)

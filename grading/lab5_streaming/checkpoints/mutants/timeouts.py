@@ -22,8 +22,8 @@ class TimeoutOfAtMostASecond(Coordinator):
 
 
 @mutant("ST-L3")
-class StopsAfterSixAborts(Coordinator):
-    """The coordinator starts no more checkpoints once six in a row have been aborted."""
+class StopsAfterTenAborts(Coordinator):
+    """The coordinator starts no more checkpoints once ten in a row have been aborted."""
 
     aborts: int = 0
 
@@ -34,5 +34,5 @@ class StopsAfterSixAborts(Coordinator):
     def abort_checkpoint(self, checkpoint: int) -> None:
         self.aborts += checkpoint == self.checkpoint_id and bool(self.awaiting_acks)
         super().abort_checkpoint(checkpoint)
-        if self.aborts >= 6:
+        if self.aborts >= 10:
             self.cancel_timer(Interval())
