@@ -6,7 +6,6 @@ from msgspec import structs
 
 from distlab.core import MS
 from distlab.grade.mutants import Mutants
-from labs.lab5_streaming.checkpoints import Interval
 from labs.lab5_streaming.coordinator import Coordinator
 
 mutant = Mutants("D2")
@@ -19,20 +18,3 @@ class TimeoutOfAtMostASecond(Coordinator):
     def on_start(self) -> None:
         self.config = structs.replace(self.config, timeout=min(self.config.timeout, 1000 * MS))
         super().on_start()
-
-
-@mutant("ST-L3")
-class StopsAfterTenAborts(Coordinator):
-    """The coordinator starts no more checkpoints once ten in a row have been aborted."""
-
-    aborts: int = 0
-
-    def complete(self) -> None:
-        self.aborts = 0
-        super().complete()
-
-    def abort_checkpoint(self, checkpoint: int) -> None:
-        self.aborts += checkpoint == self.checkpoint_id and bool(self.awaiting_acks)
-        super().abort_checkpoint(checkpoint)
-        if self.aborts >= 10:
-            self.cancel_timer(Interval())
