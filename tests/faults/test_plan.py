@@ -24,6 +24,7 @@ from distlab.faults import (
     Plan,
     SlowDisk,
     Survival,
+    Survivors,
 )
 from distlab.faults.actions import MESSAGE_ACTIONS
 
@@ -33,7 +34,8 @@ FIELDS: dict[Any, st.SearchStrategy[Any]] = {
     str: NAMES,
     int: AMOUNTS,
     int | None: st.none() | AMOUNTS,
-    Survival: st.sampled_from(Survival),
+    Survival | Survivors: st.sampled_from(Survival)
+    | st.builds(Survivors, st.lists(st.floats(0, 1), max_size=3).map(tuple), AMOUNTS),
     tuple[int, ...]: st.lists(AMOUNTS, max_size=3).map(tuple),
     tuple[tuple[str, ...], ...]: st.lists(st.lists(NAMES, max_size=3).map(tuple), max_size=3).map(
         tuple
