@@ -16,7 +16,7 @@ from grading.lab5_streaming.checkpoints.schedules.coordinator import COORDINATIN
 from grading.lab5_streaming.checkpoints.schedules.unaligned import UNALIGNED
 from grading.lab5_streaming.checkpoints.steps.barriers import BARRIER_STEPS
 from grading.lab5_streaming.checkpoints.steps.coordinator import COORDINATOR_STEPS
-from grading.lab5_streaming.checkpoints.unit_tests import alignment, late_replies
+from grading.lab5_streaming.checkpoints.unit_tests import alignment, cuts, late_replies
 from grading.lab5_streaming.own_job import WHOLE_JOB
 from labs.lab5_streaming.checkpoints import Mode
 
@@ -66,7 +66,12 @@ PART_D1 = Part(
             "a-consistent-cut",
             judge=cut.stored_and_consistent,
             needs=(WAITED,),
-            unit_tests=(unit_test("barriers in every order", alignment.every_order, "barriers"),),
+            unit_tests=(
+                unit_test("barriers in every order", alignment.every_order, "barriers"),
+                unit_test(
+                    "an old Abort arrives at every moment", cuts.old_abort_keeps_the_cut, "barriers"
+                ),
+            ),
         ),
         Promise(
             "CP-S1",
