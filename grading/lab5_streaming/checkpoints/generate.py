@@ -10,7 +10,6 @@ from msgspec import structs
 
 from distlab.core import MS, SECOND
 from distlab.faults import AnyAction, At, Clog, Crash, Doing, Fault, Partition, Pause, Plan
-from distlab.faults.timeouts import SILENCE
 from distlab.grade import draw
 from distlab.grade.failure_model import WHILE_SESSIONS_LAST
 from distlab.grade.scenario import Scenario
@@ -98,7 +97,7 @@ def _long_outage(random: Random, swarm: draw.Swarm, shape: dict[str, Any]) -> Pl
         stalls: list[AnyAction] = [Pause(node, length), Clog(node, COORDINATOR, length)]
         action = random.choice(stalls)
     elif shape["timeout"] > 1000:
-        length = SILENCE + random.randrange(3 * SECOND)
+        length = WHILE_SESSIONS_LAST + SECOND + random.randrange(3 * SECOND)
         action = Partition(((node,), tuple(n for n in swarm.nodes if n != node)), length)
     else:
         length = random.randrange(SECOND, 3 * SECOND)

@@ -15,11 +15,11 @@ from msgspec import Struct
 from distlab.grade.lab import Lab, Part
 from distlab.grader.planted.alterations import Alteration, alterations_of
 from distlab.grader.planted.grade_slips import SlipResult
-from distlab.grader.planted.omissions import Omission, omissions_of
+from distlab.grader.planted.omissions import Omission
 from distlab.grader.planted.reached import Reached
 from distlab.grader.processes.children import answers
 from distlab.grader.processes.request import FindReached
-from distlab.grader.selfcheck.many_slips import try_slips
+from distlab.grader.selfcheck.many_slips import chosen_omissions, try_slips
 from distlab.sim import stream
 
 Change = Omission | Alteration
@@ -44,11 +44,10 @@ def changes_of(lab: Lab, part: Part, solution: str, count: int | None, seed: int
     assert isinstance(found, Reached)
     if found.failure:
         raise NotCorrect(found.failure)
-    candidates: list[Change] = [*omissions_of(lab, solution), *alterations_of(lab, solution)]
+    candidates: list[Change] = [*chosen_omissions([lab.name], part.code, solution)]
+    candidates += [a for a in alterations_of(lab, solution) if a.function.module in part.modules]
     chosen, unreached = [], []
     for change in candidates:
-        if change.function.module not in part.modules:
-            continue
         lines = found.lines.get(change.function.module, set())
         if not lines.isdisjoint(range(change.first, change.last + 1)):
             chosen.append(change)

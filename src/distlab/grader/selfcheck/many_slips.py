@@ -10,6 +10,7 @@ from collections.abc import Iterator, Sequence
 
 from distlab.grade.solution import load_definition
 from distlab.grader.planted.grade_slips import Mistake, SlipResult
+from distlab.grader.planted.omissions import Omission, omissions_of
 from distlab.grader.planted.slips import Slip, slips_of
 from distlab.grader.processes.children import answers
 from distlab.grader.processes.request import Tried, TrySlips
@@ -27,6 +28,17 @@ def chosen(lab_names: Sequence[str], part: str = "", count: int = 0, seed: int =
         modules = {module for known in parts_of(lab, part) for module in known.modules}
         slips += [slip for slip in slips_of(lab) if slip.function.module in modules]
     return stream(seed, "slips").sample(slips, min(count, len(slips))) if count else slips
+
+
+def chosen_omissions(
+    lab_names: Sequence[str], part: str = "", solution: str = "reference"
+) -> list[Omission]:
+    """Return an :class:`Omission` for each removable statement in these parts."""
+    found: list[Omission] = []
+    for lab in map(load_definition, lab_names):
+        modules = {module for known in parts_of(lab, part) for module in known.modules}
+        found += [o for o in omissions_of(lab, solution) if o.function.module in modules]
+    return found
 
 
 def try_slips(
