@@ -44,9 +44,9 @@ from distlab.grade.lab import UnitTest
 from distlab.grade.limits.cpu_limit import next_input as next_input
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.runs.recorded import NotRecorded
+from distlab.grade.runs.turns import STORY as STORY
+from distlab.grade.runs.turns import Turn, decoded, telling_story
 from distlab.grade.solution import Solution
-from distlab.grade.turns import STORY as STORY
-from distlab.grade.turns import Turn, decoded, telling_story
 
 MOMENT = 20 * MS
 """The default time that a node may take to respond in a unit test, in microseconds."""

@@ -15,12 +15,11 @@ from typing import NamedTuple
 
 from msgspec import Struct, structs
 
-from distlab.grader.failures.activity import Activity
+from distlab.grader.failures.activity import Activity, codes_in, traits_of
 from distlab.grader.failures.story_dataflow import States
 from distlab.grader.failures.story_events import EFFECTS, HANDLED, step_of
 from distlab.grader.failures.story_faults import faults
 from distlab.grader.failures.story_progress import OFTEN
-from distlab.grader.failures.story_traits import codes_in, traits_of
 from distlab.trace import Event, Kind, Trace
 from distlab.trace.contents import strings_in
 

@@ -9,8 +9,8 @@ from typing import NamedTuple
 
 from distlab.grade.lab import Part, UnitTest
 from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.runs.turns import STORY, Turn, decoded, on_node
 from distlab.grade.solution import Solution
-from distlab.grade.turns import STORY, Turn, decoded, on_node
 from distlab.grade.unit_tests import Bench
 from distlab.grader.failures.state_changes import wrong_change
 from distlab.grader.failures.story_fields import students_fields
