@@ -14,7 +14,7 @@ from functools import cache
 from pathlib import Path
 from typing import NamedTuple
 
-from distlab.grade.lab import Lab
+from distlab.grade.lab import Edits, Lab
 from distlab.grade.problems import ACCEPTED
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import (
@@ -65,7 +65,7 @@ def pairs_of(number: str, part: str) -> Iterator[Pair]:
     for variant in lab.variants():
         for bug in bugs if variant.part in codes else ():
             is_separate = bug.part == variant.part and not changes_of(bug) & changes_of(variant)
-            if is_separate:
+            if is_separate and isinstance(bug.by, Edits) == isinstance(variant.by, Edits):
                 yield Pair(number, bug.part, bug.name, variant.name)
 
 

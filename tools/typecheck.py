@@ -62,7 +62,7 @@ def main() -> int:
     results = [
         check_solution(["reference"], ["src", "tools", "grading"]),
         check_solution(["reference", "alternative"]),
-        run_mypy(ROOT, ["labs"]),
+        run_mypy(ROOT, ["labs", *map(str, ROOT.glob("solutions/*/script/*.py"))]),
     ]
     return 0 if all(results) else 1
 

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
 from itertools import zip_longest
 from typing import Any
 
 from distlab.grade.narrator import DesignNarrator, first_of_each, labeled, strings_in, summarized
+from distlab.hosted.labs import Datagram, detailed, payload
+from distlab.hosted.narrator import ProgramNarrator
 from distlab.trace import Event, Kind
 from grading.lab13_design.replication.cluster import CLIENT
 from labs.lab13_design.causal_protocol import Get, Put
@@ -84,6 +87,38 @@ class AnyDesign(DesignNarrator):
             yield from chain
 
 
+class AnyScript(ProgramNarrator, AnyDesign):
+    """Part A as a script: shows the conflicting replies, and how their values reached each server."""
+
+    view = DesignNarrator.view
+    """Most threads wait at the same lines all the time, and a stuck run lists them anyway."""
+
+    def name(self, message: Any) -> str:
+        data = payload(message)
+        return detailed(data, self._disputed) if data else super().name(message)
+
+    def phrase(self, event: Event) -> str:
+        if event.kind == Kind.WRITE and event.verb == "append":  # an fsync would be a later step
+            return f"writes {event.path!r}"
+        return super().phrase(event)
+
+    def why(self) -> str:
+        if any(event.peer == CLIENT for event in self.run.trace.sent(Datagram)):
+            return ""
+        return super().why() or "No server has sent a datagram to the client." * bool(self.promise)
+
+    def proof(self) -> Iterator[Event]:
+        returns = [event for event in self.evidence if event.kind == Kind.RETURN]
+        replies = [self.events[self.events[event.cause].cause] for event in returns]
+        for value in self.disputed():
+            mention = re.compile(rb"(?<![a-z0-9])%b(?![a-z0-9])" % re.escape(value.encode()))
+            arrivals = [e for e in self.find(Kind.DELIVER) if mention.search(payload(e.what))]
+            between = (event for event in arrivals if event.peer != CLIENT)
+            for arrival in first_of_each(between, lambda event: event.node):
+                yield from (self.events[arrival.cause], arrival)
+        yield from replies
+
+
 class CausalStore(DesignNarrator):
     """Part B: shows the cited operations, and how the values of their keys reached their replicas."""
 
@@ -123,4 +158,10 @@ class CausalStore(DesignNarrator):
             yield from first_of_each(arrivals, lambda event: event.node)
 
 
-NARRATORS = {"A": AnyDesign, "B": CausalStore, "C": DesignNarrator, "D": DesignNarrator}
+NARRATORS = {
+    "A": AnyDesign,
+    "A script": AnyScript,
+    "B": CausalStore,
+    "C": DesignNarrator,
+    "D": DesignNarrator,
+}

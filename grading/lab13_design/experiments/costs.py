@@ -61,9 +61,10 @@ def _under_load(solution: Solution, seed: int) -> Costs:
         calls.append(get(at, server, key) if number % 2 else append(at, server, f"v{number}", key))
     run = _run(solution, scenario(*calls, noise=_noise(seed)))
     sends = [e.what for e in run.trace.of(Kind.SEND) if e.node != CLIENT and e.time >= START * MS]
+    counted = [event for event in judges.counted_sends(run) if event.time >= START * MS]
     latencies = [(entry.ended or 0) - entry.began for entry in run.history.entries[1:]]
     return {
-        "Messages per operation": len(sends) / OPERATIONS,
+        "Messages per operation": len(counted) / OPERATIONS,
         "Bytes per operation": sum(len(encode(message)) for message in sends) / OPERATIONS,
         "Median latency (ms)": median(latencies) / MS,
     }

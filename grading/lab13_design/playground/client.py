@@ -13,6 +13,7 @@ from typing import Final
 from msgspec.structs import replace
 
 from distlab.core import Ticket
+from grading.lab13_design.shared.real_sockets import SocketClient
 from labs.lab13_design.client import Append, Client, Get
 from labs.lab13_design.protocol import Reply
 
@@ -46,3 +47,7 @@ class KeptClient(Client):
                 super().on_append(operation, ticket)
             else:
                 super().on_get(operation, ticket)
+
+
+class KeptSocketClient(KeptClient, SocketClient):
+    """The same client, for servers that are scripts."""

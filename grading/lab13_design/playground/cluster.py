@@ -10,7 +10,8 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.playground import Playground
 from distlab.grade.solution import Solution
 from distlab.live import Copies, Pacing
-from grading.lab13_design.playground.client import KeptClient
+from grading.lab13_design.playground.client import KeptClient, KeptSocketClient
+from grading.lab13_design.shared.real_sockets import real_cluster
 from labs.lab13_design.client import Append, Get
 from labs.lab13_design.protocol import ServerConfig
 
@@ -21,19 +22,25 @@ MAX_BYTES: Final = 1024
 
 def playground(solution: Solution, data: Path | None = None) -> Playground:
     """Return a playground with three servers and their client."""
-    config = ServerConfig(SERVERS)
-    server = Member(solution.module("kv").Server, config, "server")
-    servers: dict[str, Member] = dict.fromkeys(SERVERS, server)
+    if solution.is_script("kv"):
+        cluster = real_cluster(solution, SERVERS, KeptSocketClient)
+        copies = []  # a script writes its files itself, so no inventory can follow them
+    else:
+        config = ServerConfig(SERVERS)
+        server = Member(solution.module("kv").Server, config, "server")
+        servers: dict[str, Member] = dict.fromkeys(SERVERS, server)
+        cluster = Cluster(servers | {"client": Member(KeptClient, config)})
+        copies = [Copies.irreplaceable(SERVERS)]
     return Playground(
         about=[
             "3 servers store lists until Ctrl-C; see docs/labs/lab13.md#use",
             "an example request:",
             '  {"node": "client", "op": "Append", "args": {"key": "cart", "value": "milk", "server": "s1"}}',
         ],
-        cluster=Cluster(servers | {"client": Member(KeptClient, config)}),
+        cluster=cluster,
         data=data,
         parts=("A",),
-        copies=[Copies.irreplaceable(SERVERS)],
+        copies=copies,
         pacing=Pacing(),
         why_invalid=why_invalid,
     )

@@ -27,6 +27,7 @@ PART = Part(
     runs=20,
     adversary=TARGET,
     has_free_design=True,
+    accepts_script=True,
     record=frozenset((Kind.SEND, Kind.STORE)),
     promises=(
         Promise(

@@ -32,6 +32,20 @@ TARGET = Target(
         "brief loss": 2,
         "outage": 1,
     },
+    attacks_on_scripts={
+        "reigns": 66,
+        "duel": 36,
+        "late votes": 10,
+        "oversleep": 18,
+        "lockstep": 3,
+        "patient lockstep": 6,
+        "takeover": 9,
+        "race": 12,
+        "crowd": 10,
+        "tear": 3,
+        "brief loss": 3,
+        "outage": 4,
+    },
 )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator
 
@@ -11,7 +12,8 @@ from distlab.grade.facts import ms
 from distlab.grade.lab import Run, Situation
 from distlab.grade.runs.connectivity import majority_periods, outages, stalled_since
 from distlab.grade.stability import quiet_from
-from distlab.trace import Kind
+from distlab.hosted.labs import Dial, Frames, Packet, Segment
+from distlab.trace import Event, Kind
 from grading.lab13_design.replication.cluster import CLIENT, DEADLINE
 from labs.lab13_design.client import Append, Get
 
@@ -100,13 +102,30 @@ def finishes_without_a_minority(run: Run) -> Verdict:
     return kept()
 
 
+def counted_sends(run: Run) -> list[Event]:
+    """Return the servers' messages. On TCP, those are each new connection, and what one step writes to it."""
+    sends: dict[object, Event] = {}
+    for event in run.trace.of(Kind.SEND):
+        if isinstance(event.what, Frames) and event.what.frames:
+            sends[event.cause, event.what.end] = event
+        elif isinstance(event.what, Dial) or not isinstance(event.what, Segment):
+            sends[event.id] = event
+    return [event for event in sends.values() if event.node != CLIENT]
+
+
+def _kind(message: object) -> str:
+    if isinstance(message, Packet):
+        return "like " + re.sub(r"\d+", "N", message.caption())
+    return type(message).__name__
+
+
 def sends_few_messages(run: Run) -> Verdict:
-    sends = [event for event in run.trace.of(Kind.SEND) if event.node != CLIENT]
+    sends = counted_sends(run)
     each = MESSAGES_PER_SECOND * run.time // SECOND + MESSAGES_PER_OPERATION * len(run.history)
     limit = (each + MESSAGES_PER_OPERATION) * len(run.cluster.with_role("server"))
     if len(sends) <= limit:
         return kept()
-    name, count = Counter(type(event.what).__name__ for event in sends).most_common(1)[0]
+    name, count = Counter(_kind(event.what) for event in sends).most_common(1)[0]
     reason = f"The servers sent {len(sends):,} messages in {ms(run.time)} without faults, {count:,} of them {name}."
     return broken(reason, expected=f"at most {limit:,}", got=f"{len(sends):,}")
 

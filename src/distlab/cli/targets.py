@@ -24,6 +24,7 @@ from distlab.grade.project.layout import (
     root,
 )
 from distlab.grade.project.released import released_assignments
+from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import CHANGED, SOLUTIONS
 from distlab.grader.processes.runner import Request
 
@@ -98,7 +99,7 @@ def chosen(
         labs, part = _selection(split(lab), split(part), or_tutorial)
     if promise and len(labs) != 1:
         labs = (_lab_that_promises(promise, labs or names),)
-    if solution not in SOLUTIONS and not solution.startswith(CHANGED):
+    if solution not in (*SOLUTIONS, SCRIPT) and not solution.startswith(CHANGED):
         raise NoSuchThing("solution", solution, [*SOLUTIONS, "mutant:NAME", "variant:NAME"])
     return Request(
         labs=labs,

@@ -13,7 +13,9 @@ PASSED_OVER = frozenset(
 )  # fmt: skip
 """Folders that never contain a student's work. Hidden folders are skipped too."""
 
-_OUR_SOLUTIONS = re.compile(r"(?:^|/)solutions/lab\d+_\w+/(?:reference/|alternative/|README\.md/)")
+_OUR_SOLUTIONS = re.compile(
+    r"(?:^|/)solutions/lab\d+_\w+/(?:reference/|alternative/|script/|README\.md/)"
+)
 """The solutions in a checkout of distlab. A student's own directory may be called ``solutions``, too."""
 
 _OF_EDITORS_AND_SYSTEMS = (

@@ -17,6 +17,8 @@ import inspect
 import sys
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
+from functools import cached_property
+from itertools import chain
 from pathlib import Path
 from random import Random
 from types import MappingProxyType, ModuleType
@@ -38,10 +40,9 @@ from distlab.grade.limits import meters
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
 from distlab.grade.problems import Problem, State
 from distlab.grade.project.frames import locator
-from distlab.grade.project.layout import (
-    TUTORIAL,
-)
+from distlab.grade.project.layout import TUTORIAL, root
 from distlab.grade.project.markers import is_unwritten
+from distlab.grade.project.scripts import is_our_script, is_script
 from distlab.grade.project.system import System
 from distlab.grade.scenario import Call, Scenario
 from distlab.grade.smaller import Smaller, smaller_shapes
@@ -258,6 +259,8 @@ class Stage(Struct, frozen=True, kw_only=True):
     """A function that completes each operation as it begins, for arguments that depend on earlier results."""
     observe: Callable[[Simulation], None] | None = None
     """A function that receives the simulation before it starts. It must not change the run."""
+    ignored_faults: tuple[type, ...] = ()
+    """The classes of planned faults that mean nothing to this solution, as a stalled thread does to a node."""
 
 
 class Target(Struct, frozen=True, kw_only=True):
@@ -278,6 +281,8 @@ class Target(Struct, frozen=True, kw_only=True):
         {"reigns": 28, "lockstep": 3, "race": 6, "brief loss": 2, "outage": 1}
     )
     """The weight of each kind of attack (:data:`distlab.grader.stages.adversary.recipes.KINDS`)."""
+    attacks_on_scripts: Mapping[str, int] | None = None
+    """For a script, whose runs are slower, the number of attacks of each kind. It replaces ``attacks`` and ``mix``."""
     others: Callable[[int, Address, Scenario, Random], Call | None] | None = None
     """A function that may return a call of another kind, such as a membership change, for the leader of an attack."""
     ending_at: Callable[[Scenario, int], Scenario] | None = None
@@ -352,6 +357,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     """Whether students design the protocol. Reports then neither name a function nor compare with known bugs."""
     has_scripts: bool = False
     """Whether its modules are whole programs, which :func:`distlab.hosted.labs.script` runs."""
+    accepts_script: bool = False
+    """Whether its module may also be a whole program. ``cluster`` then asks :meth:`Solution.is_script`."""
     stress_runs: int = 0
     """The default number of random scenarios that run with many more faults (:mod:`distlab.grader.stages.stress`)."""
     targets: Sequence[str] = ()
@@ -427,6 +434,12 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
     def importable(self) -> Sequence[str]:
         """Importing a script would run it on real sockets."""
         return () if self.has_scripts else self.modules
+
+    def runs_scripts(self, lab: str, solution: str = "own") -> bool:
+        """Return whether its modules are whole programs in this solution."""
+        if self.accepts_script and solution == "own":
+            return is_script(root() / "labs" / lab / f"{self.modules[0]}.py")
+        return self.has_scripts or (self.accepts_script and is_our_script(solution))
 
 
 class Edits(Struct, frozen=True):
@@ -575,6 +588,19 @@ class Solution:
         """The (file, line) pairs outside the graded code that raise an exception with this program but not the
         reference.
         """
+
+    @cached_property
+    def _scripts(self) -> set[str]:
+        parts = (part for part in self.lab.parts if part.runs_scripts(self.lab.name, self.name))
+        return set(chain.from_iterable(part.modules for part in parts))
+
+    def is_script(self, name: str) -> bool:
+        """Return whether this module is a whole program, which must not be imported."""
+        return name in self._scripts
+
+    def importable(self, part: Part) -> list[str]:
+        """Return the part's modules that exist, other than scripts."""
+        return [name for name in part.modules if self.has(name) and not self.is_script(name)]
 
     def module(self, name: str) -> ModuleType:
         """Import one of the lab's modules. Exceptions from the student's code propagate."""

@@ -35,7 +35,9 @@ class State(StrEnum):
 ACCEPTED = (State.PASSED, State.SKIPPED)
 """The states that do not count against a program."""
 
-WHY_SKIPPED = "your own invariants are not checked in the sandbox; this costs no points"
+WHY_SKIPPED = (
+    "your own invariants are not checked in the sandbox, or for a script; this costs no points"
+)
 
 UNKNOWN_CAUSE = "unknown cause"
 """The kind of a :class:`Problem` that is either the program's or the grader's fault."""

@@ -1,8 +1,8 @@
 """Loads labs and solutions. This is also the public name of what lab authors need from :mod:`.project.layout`.
 
-Solution ``own`` is in ``labs/``; ``reference`` and ``alternative`` are in ``solutions/``. ``mutant:NAME`` is the
-reference with one bug, and ``variant:NAME`` is the reference with a correct change. The files that a lab provides
-in ``given/`` take precedence over all of them.
+Solution ``own`` is in ``labs/``; ``reference``, ``alternative`` and ``script`` are in ``solutions/``.
+``mutant:NAME`` is the reference with one bug, and ``variant:NAME`` is the reference with a correct change.
+The files that a lab provides in ``given/`` take precedence over all of them.
 
 ``prior`` selects the source of the other parts' modules. With ``reference`` they come from the reference
 solution. With ``own`` they are the student's, except for parts that are not written yet. A release of a course
@@ -26,6 +26,7 @@ from distlab.grade.loading.layers import PRIORS as PRIORS
 from distlab.grade.loading.layers import SOLUTIONS as SOLUTIONS
 from distlab.grade.loading.layers import Layers as Layers
 from distlab.grade.loading.layers import layers_of as layers_of
+from distlab.grade.loading.layers import solutions_of as solutions_of
 from distlab.grade.loading.patching import find_mutant as find_mutant
 from distlab.grade.loading.patching import patch as patch
 from distlab.grade.loading.required_modules import unusable
@@ -63,9 +64,9 @@ def load_definition(name: str) -> Lab:
 
 def load_solution(lab: Lab, part: Part, name: str = "own", prior: str = "reference") -> Solution:
     """Make the modules of solution ``name`` importable, for grading ``part``."""
-    given, folders, pins = layers_of(lab, part, name, prior)
+    given, folders, pins = layers = layers_of(lab, part, name, prior)
     # Do not reload the provided modules, because the lab's judges refer to their classes.
-    overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
+    overlay(lab.package, layers.search_path, pins, keep=[file.stem for file in given.glob("*.py")])
     if name == "own":
         enforce(ImportRule(folders[0]))
     if name.startswith(CHANGED):
@@ -106,7 +107,7 @@ def load_whole(
         if embargo:
             advice = f"SOLUTION=reference becomes available with {embargo}"
         raise NotImplementedError(f"no part is written yet; {advice}")
-    given, folders, pins = layers_of(lab, lab.parts[-1], name, "own")
+    given, folders, pins = layers = layers_of(lab, lab.parts[-1], name, "own")
     if name == "own":
         modules = {module for part in lab.parts for module in part.modules}
         own = written(lab, ignoring)
@@ -118,5 +119,5 @@ def load_whole(
         pins = {module: file for module, file in pins.items() if module not in lacking}
         pins |= held.fakes_of(left_out)
         missing = [part for part in missing if part.code not in held.withheld]
-    overlay(lab.package, [given, *folders], pins, keep=[file.stem for file in given.glob("*.py")])
+    overlay(lab.package, layers.search_path, pins, keep=[file.stem for file in given.glob("*.py")])
     return Solution(lab, name, folders, pins.values()), missing

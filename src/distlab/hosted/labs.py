@@ -1,18 +1,38 @@
-"""For a part whose students write whole programs. It sets ``has_scripts``, and its modules are never imported."""
+"""For a part whose students write whole programs. It sets ``has_scripts`` or ``accepts_script``."""
 
 from __future__ import annotations
 
+from importlib.util import find_spec
+
 from distlab.core.cluster import Member
+from distlab.core.errors import BadValue
 from distlab.core.overlay import pins_of
 from distlab.grade.lab import Solution
 from distlab.grade.loading.patching import edited_text
+from distlab.hosted.decoding import decoded as decoded
+from distlab.hosted.decoding import detailed as detailed
 from distlab.hosted.members import introduced as introduced
+from distlab.hosted.messages import Datagram as Datagram
+from distlab.hosted.messages import Frames as Frames
 from distlab.hosted.messages import ProgramConfig
+from distlab.hosted.messages import payload as payload
 from distlab.hosted.node import Program
+from distlab.sim.packets import Dial as Dial
+from distlab.sim.packets import Packet as Packet
+from distlab.sim.packets import Segment as Segment
 
 
-def script(solution: Solution, name: str, *arguments: object) -> Member:
-    """Return a member that runs the solution's file ``name.py`` with these command-line arguments."""
+def script(
+    solution: Solution, name: str, *arguments: object, role: str = "", directory: str = ""
+) -> Member:
+    """Return a member that runs the solution's file ``name.py`` with these command-line arguments.
+
+    ``directory`` names a directory of its own, which exists in its working directory and is empty at first.
+    """
+    if find_spec("greenlet") is None:
+        raise BadValue(
+            f"a browser cannot run {name}.py as a script; download it, and use make grade"
+        )
     package = solution.lab.package
     pinned = pins_of(package).get(name)
     file = pinned or solution.source_of(name)
@@ -22,5 +42,7 @@ def script(solution: Solution, name: str, *arguments: object) -> Member:
     elif not file.is_file():
         raise NotImplementedError(f"there is no {name}.py, but a test needs it")
     texts = tuple(map(str, arguments))
-    config = ProgramConfig(str(file), texts, path=str(file.parent), source=source)
-    return Member(solution.node_beside(Program), config, role=name)
+    config = ProgramConfig(
+        str(file), texts, path=str(file.parent), source=source, directory=directory
+    )
+    return Member(solution.node_beside(Program), config, role=role or name)

@@ -26,6 +26,8 @@ class ProgramConfig(Config, frozen=True):
     """The addresses of the cluster, if they are known."""
     source: bytes | None = None
     """Replaces the file's contents, as for a known bug."""
+    directory: str = ""
+    """The name of a directory in the working directory that is empty at first, whatever the real one holds."""
 
     @property
     def package(self) -> str:
@@ -118,3 +120,11 @@ class Datagram(Packet, frozen=True):
 
     def caption(self) -> str:
         return decoded(self.data)
+
+
+def payload(message: object) -> bytes:
+    """Return the data of a datagram or a write, or the last frame of a ZeroMQ message. Other packets have none."""
+    match message:
+        case Frames(frames=[*_, data]) | Datagram(data=data):
+            return data
+    return b""

@@ -92,10 +92,10 @@ class ProgramNarrator(DesignNarrator):
             case Kind.SEND, Packet() as packet:
                 copies = self._of_step(event, Kind.SEND)
                 peers = dict.fromkeys(
-                    e.peer for e in copies if self.name(e.what) == packet.caption()
+                    e.peer for e in copies if self.name(e.what) == self.name(packet)
                 )
                 earlier = [e for e in copies if e.id < event.id and not is_plumbing(e)]
-                text = packet.caption()
+                text = self.name(packet)
                 if earlier and len(peers) == 1 and not self.is_example:
                     text = _compared(text, self.name(earlier[-1].what))
                 line = self.sending_line(event) if self.sending_line else ""
@@ -103,7 +103,7 @@ class ProgramNarrator(DesignNarrator):
             case Kind.DELIVER, Packet():
                 return ProtocolNarrator.phrase(self, event)
             case Kind.DROP, (Segment() as segment, "loss" | "drop"):
-                return f"never receives {segment.caption()}, because its connection with {event.peer} breaks"
+                return f"never receives {self.name(segment)}, because its connection with {event.peer} breaks"
             case Kind.TIMER, Timeout():
                 return "reaches the end of a sleep or timeout"
             case Kind.TIMER, FsyncStart():

@@ -29,7 +29,8 @@ if TYPE_CHECKING:
     from distlab.hosted.files.storage import Storage
     from distlab.hosted.process import Process
 
-_WAKING = (Timeout(), FsyncStart(), FsyncReturn())
+_TIMEOUT = Timeout()
+_SOCKET_TICK = SocketTick()
 
 
 class Program(TakesFaults):
@@ -39,12 +40,14 @@ class Program(TakesFaults):
     if TYPE_CHECKING:
         _process: Process
         _storage: Storage
+        _waker: Timer
         _alarms: dict[Timer, int | None]
 
     def on_start(self) -> None:
         from distlab.hosted.process import Process
 
         self._alarms = {}
+        self._waker = _TIMEOUT
         self._process = Process(self.config, self.address, self._context.random.getrandbits(64))
         self._process.end_with(self)
         self._take_faults(self._process)
@@ -63,7 +66,9 @@ class Program(TakesFaults):
             self.stop(str(error))
         packets, outcomes = process.machine.outgoing, process.outcomes
         self._storage = Storage(found, lambda: (len(packets), len(outcomes)))
-        process.singletons[Volume] = Volume(self._storage, found, self.config.path)
+        process.singletons[Volume] = Volume(
+            self._storage, found, self.config.path, self.config.directory
+        )
         process.at_exit(flush_at_exit)
 
     def on_timeout(self, timer: Timeout) -> None:
@@ -125,17 +130,21 @@ class Program(TakesFaults):
         self._set_alarms()
 
     def _set_alarms(self) -> None:
-        machine, wakes_at = self._process.machine, self._process.due
-        alarms: dict[Timer, int | None] = dict.fromkeys(_WAKING)
-        alarms[self._storage.timers.get(wakes_at, Timeout())] = wakes_at
-        alarms[SocketTick()] = machine.due
-        for timer, due in alarms.items():
-            if due != self._alarms.get(timer):
-                self._alarms[timer] = due
-                if due is None:
-                    self.cancel_timer(timer)
-                else:
-                    self.set_timer(timer, max(0, due - machine.now))
+        due = self._process.due
+        waker = self._storage.timers.get(due, _TIMEOUT)
+        if waker != self._waker:
+            self._set_alarm(self._waker, None)
+            self._waker = waker
+        self._set_alarm(waker, due)
+        self._set_alarm(_SOCKET_TICK, self._process.machine.due)
+
+    def _set_alarm(self, timer: Timer, due: int | None) -> None:
+        if due != self._alarms.get(timer):
+            self._alarms[timer] = due
+            if due is None:
+                self.cancel_timer(timer)
+            else:
+                self.set_timer(timer, max(0, due - self._process.machine.now))
 
     def _is_disk_full(self) -> bool:
         """A program must learn this when it writes, which is before its node calls the disk."""

@@ -34,8 +34,13 @@ class Runner:
         self._called = threading.Semaphore(0)
         self._loop: asyncio.AbstractEventLoop | None = None
 
-    def run(self) -> None:
+    def run(self, folder: Path) -> None:
         config = self._config
+        if config.directory:
+            (folder / config.directory).mkdir(parents=True, exist_ok=True)
+            os.chdir(folder)
+        else:
+            PrivateDirectory(folder).enter()
         sys.argv = [config.file, *(() if config.function else config.arguments)]
         sys.path.insert(0, config.path)
         sys.stdout = Output("<stdout>", partial(self._report, "printed"))
@@ -105,5 +110,4 @@ class Runner:
 
 
 if __name__ == "__main__":
-    PrivateDirectory(Path(sys.argv[2])).enter()
-    Runner(Connection(int(sys.argv[1]))).run()
+    Runner(Connection(int(sys.argv[1]))).run(Path(sys.argv[2]))

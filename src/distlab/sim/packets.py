@@ -81,6 +81,8 @@ class Arm(Message, frozen=True):
     is_split: bool = False
     amount: int = 0
     """The microseconds of a stall, or the bytes before a split."""
+    only_gaps: bool = False
+    """Whether a survey skips the places at which a stall would do no more than one at another place."""
 
     def is_over(self, now: int) -> bool:
         return self.until is not None and now >= self.until

@@ -34,10 +34,12 @@ class ProgramFaults:
         self._waiting: dict[int, _Waiting] = {}
         self._numbers = itertools.count(SURVEY + 1)
         self._possible: list[Fault] | None = None
+        self._survey = Arm(SURVEY)
 
-    def survey(self, possible: list[Fault]) -> None:
+    def survey(self, possible: list[Fault], *, only_gaps: bool = False) -> None:
         """Append the stalls and splits that could strike in this run, without changing it. Call this first."""
         self._possible = possible
+        self._survey = Arm(SURVEY, only_gaps=only_gaps)
         self._listen()
 
     def add(self, when: Trigger, action: Stall | Split, heal_at: int | None) -> None:
@@ -67,7 +69,7 @@ class ProgramFaults:
 
     def _before_start(self, process: Process) -> None:
         if self._possible is not None and Arm in process.handlers:
-            _hand_over(process, Arm(SURVEY))
+            _hand_over(process, self._survey)
         self._arm(process)
 
     def _arm(self, process: Process) -> None:

@@ -281,7 +281,7 @@ class Session:
             return time <= self._part.cluster(self._solution, edited).until
 
     def _view(self, playback: PicturedPlayback) -> View:
-        return View(playback, narrator_of(self._lab, self._part, playback.scenario))
+        return View(playback, narrator_of(self._lab, self._part, playback.scenario, self._solution))
 
     def _whole_run(self, scenario: Scenario) -> WholeRun:
         if self._whole is None or self._whole.scenario != scenario:

@@ -158,7 +158,7 @@ def _find_stack(
     for unit_test in promise.unit_tests if promise else ():
         if label(Source.UNIT_TEST, unit_test.name) == broken.found:
             return stack_of_unit_test(solution, unit_test)
-    modules = filter(solution.has, part.importable)
+    modules = solution.importable(part)
     return stack_of_error(solution, lambda: list(map(solution.module, modules)))
 
 

@@ -50,7 +50,7 @@ from distlab.grade.loading.live_coverage import LiveRuns
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, find_lab_name, lab_names, root
 from distlab.grade.project.system import System
-from distlab.grade.solution import SOLUTIONS, Solution, load_whole
+from distlab.grade.solution import Solution, load_whole, solutions_of
 from distlab.grader.processes.runner import parts_of
 from distlab.jobs import JobOptions
 from distlab.live.hosts.fleet import Fleet
@@ -140,10 +140,10 @@ def live(
     """Run a lab as real processes under real faults."""
     if not lab:
         usage("which lab? Add LAB=1, for example")
-    if solution not in SOLUTIONS:
-        raise NoSuchThing("solution", solution, SOLUTIONS)
     require_project()
     name = find_lab_name(lab)
+    if solution not in (solutions := solutions_of(load_lab(name))):
+        raise NoSuchThing("solution", solution, solutions)
     options = JobOptions(**job_options)
     sources = [each for each in ([source] if isinstance(source, str) else source) if each]
     if job:
@@ -164,6 +164,10 @@ def live(
         others = (each for each in map(load_lab, lab_names()) if system_of(each).runs_on_hosts)
         labs = ", ".join(str(each.number) for each in others)
         usage(f"{name} runs on one machine only: remove HOSTS, which works for labs {labs}")
+    if fleet and any(
+        each.accepts_script and each.runs_scripts(name, solution) for each in known.parts
+    ):
+        usage("a script runs on one machine only: remove HOSTS")
     if fleet and data:
         usage("each run on HOSTS starts with empty disks: remove DATA or HOSTS")
     if data and not system.keeps_data:

@@ -24,7 +24,7 @@ from distlab.grade.live import BadInput
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_argument, lab_names
 from distlab.grade.runs.perform import problem_of
-from distlab.grade.solution import SOLUTIONS, load_solution, unwritten
+from distlab.grade.solution import load_solution, solutions_of, unwritten
 from distlab.grade.unit_tests import Wrong
 from distlab.grader.reports.result import Problem, State
 
@@ -42,11 +42,11 @@ def plot(lab: str, solution: str, out: str, source: str) -> int:
     require_project()
     if not lab:
         usage("which lab? Add LAB=8, for example")
-    if solution not in SOLUTIONS:
-        raise NoSuchThing("solution", solution, SOLUTIONS)
+    known = load_lab(lab)
+    if solution not in solutions_of(known):
+        raise NoSuchThing("solution", solution, solutions_of(known))
     screen = Screen()
     click.get_current_context().with_resource(screen.working("running the experiments"))
-    known = load_lab(lab)
     experiments = _experiments_of(known, Path(source) if source else None)
     require_extra("drawing plots", "tail", {"matplotlib": TAIL["matplotlib"]})
     from distlab.cli.views.plots import CREATOR, as_png, as_svg

@@ -132,7 +132,8 @@ def replay(
 
 def _debug_if_wanted(test: FailedTest, event: str | None) -> None:
     """Run the test in this process first, if a debugger can stop in it. The verdict comes from a later run."""
-    if load_lab(test.lab).part(test.part).has_scripts and not is_editor_attached():
+    part = load_lab(test.lab).part(test.part)
+    if part.runs_scripts(test.lab, test.solution) and not is_editor_attached():
         if event is not None:
             Screen().say("The debugger cannot stop in a whole program: use make play.", "odd")
         return

@@ -31,6 +31,7 @@ from distlab.core.overlay import is_there, text_of
 from distlab.course.classroom.submissions import Submission, known_labs
 from distlab.course.publish.skeleton import skeleton_of
 from distlab.grade.project.layout import solutions_folder
+from distlab.grade.project.scripts import SCRIPT
 
 K = 16
 """The number of tokens in a k-gram, which is about two lines."""
@@ -77,7 +78,7 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
     given = grams(skeleton_of(lab / "reference" / name) for lab, name in places)
     ours = [
         grams(text_of(file) for lab, name in places if is_there(file := lab / layer / name))
-        for layer in ("reference", "alternative")
+        for layer in ("reference", "alternative", SCRIPT)
     ]
     theirs = [_grams_of(one, files) for one in found]
     programs = [program - given for program in (*theirs, *ours)]
@@ -90,7 +91,7 @@ def _copies(found: Sequence[Submission], files: set[str]) -> Iterator[tuple[int,
     compared = [(n, one) for n, one in enumerate(found) if len(programs[n]) >= LEAST]
     for number, one in compared:
         most, whose = (
-            max(share(number, -1), share(number, -2)),
+            max(share(number, len(theirs) + place) for place in range(len(ours))),
             "one of distlab's own solutions",
         )
         if not most:
@@ -135,7 +136,7 @@ def _share_with_ours(program: set[int], folder: Path, name: str) -> float:
 
 @cache
 def _versions(folder: Path, name: str) -> list[set[int]]:
-    files = (folder / layer / name for layer in ("reference", "alternative"))
+    files = (folder / layer / name for layer in ("reference", "alternative", SCRIPT))
     return [grams([text_of(file)]) for file in files if is_there(file)]
 
 

@@ -89,7 +89,7 @@ def how_looked(promise: PromiseResult) -> str:
     if promise.has_unknown_cause:
         return "cause unknown"
     if promise.state is State.SKIPPED:
-        return "in the sandbox"
+        return "not checked"
     if promise.state in BROKEN and promise.broken is not None:
         known = {
             Source.SCHEDULE: "by a schedule",

@@ -13,6 +13,7 @@ import re
 from collections.abc import Collection
 from datetime import UTC, datetime, timedelta
 from functools import cache
+from itertools import product
 from pathlib import Path
 
 import msgspec
@@ -28,6 +29,7 @@ from distlab.grade.loading.withholding import Withholding, latest
 from distlab.grade.project.layout import is_displaced, lab_names, solutions_folder
 from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import Embargo, Released
+from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import load_definition
 from distlab.grader.stages.known_failures import KnownFailure, as_file
 
@@ -135,6 +137,21 @@ class Edition:
             self.secrets.in_text(file.read_text()) for file in files
         )
 
+    def scripts(self, lab_name: str) -> list[Path]:
+        """Return the files of the lab's script, unless it is withheld."""
+        if self._of(load_definition(lab_name)).of_script():
+            return []
+        return sorted(solutions_folder(lab_name, self._project).glob(f"{SCRIPT}/*.py"))
+
+    def readable_scripts(self, labs: Collection[str]) -> Tree:
+        """Return the scripts that solve parts of the published assignments."""
+        found: Tree = {}
+        for lab, assignment in product(map(load_definition, labs), self.published):
+            if any(p.accepts_script and lab.name_of(p) in assignment.parts for p in lab.parts):
+                folder = f"{PUBLISHED}/{assignment.id}/{lab.name}/{SCRIPT}"
+                found |= {f"{folder}/{f.name}": f.read_bytes() for f in self.scripts(lab.name)}
+        return found
+
     def source(self, lab_name: str, file: Path) -> str:
         """Return a module of the reference, with placeholders in place of the withheld solution blocks."""
         text = file.read_text()
@@ -207,6 +224,7 @@ class Edition:
             file: latest(
                 [
                     *(held.of_reference(lab.part(code)) for code in parts[file]),
+                    held.of_script() if f'"{SCRIPT}-' in text else None,
                     *map(cut.get, imports[file]),
                     *map(self.withheld.get, self.secrets.in_text(text, lab_name)),
                 ]

@@ -19,11 +19,14 @@ _Edit = tuple[int, int, int | None, str]
 
 
 @cache
-def obscured(source: str, *, keeps_docstrings: bool = False) -> str:
-    """Return an equivalent program that is hard to read. Mutants keep their docstrings, which describe their bugs."""
+def obscured(source: str, *, keeps_docstrings: bool = False, is_script: bool = False) -> str:
+    """Return an equivalent program that is hard to read.
+
+    Mutants keep their docstrings, which describe their bugs. A script keeps its variables, which its mutants quote.
+    """
     tree = ast.parse(source)
     edits = [*_comments(source), *(() if keeps_docstrings else _docstrings(tree))]
-    for function in _outermost_functions(tree):
+    for function in () if is_script else _outermost_functions(tree):
         edits += _variables(function)
     lines = source.encode().split(b"\n")
     for number, first, end, text in sorted(edits, key=lambda edit: edit[:2], reverse=True):

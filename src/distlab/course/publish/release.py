@@ -47,6 +47,7 @@ from distlab.grade.project.layout import (
 )
 from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import FILE as RELEASED
+from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import load_definition
 from distlab.grader.processes.skeleton_results import with_skeleton_results
 from distlab.live.system.machine import usable_cores
@@ -66,7 +67,7 @@ FILES = (
     ".gitattributes",
     ".gitignore",
 )
-_SECRET = ("reference", "alternative", "mutants", "variants", "witnesses", "hidden")
+_SECRET = ("reference", "alternative", SCRIPT, "mutants", "variants", "witnesses", "hidden")
 """Names of files and folders in ``grading/`` that are not released as readable source."""
 _TOOLS = (
     "bootstrap.py",
@@ -150,22 +151,27 @@ def release_tree(
 
 
 def _solution_packs(project: Path, lab: str, edition: Edition | None) -> Tree:
-    """Return the packs of the lab's two solutions. The reference's pack also has the skeletons."""
+    """Return the packs of the lab's solutions. The reference's pack also has the skeletons."""
     folder, texts = solutions_folder(lab, project), {}
+    scripts = [part.modules for part in load_definition(lab).parts if part.has_scripts]
     for file in sorted(folder.glob("reference/*.py")):
-        texts[file.name] = obscured(edition.source(lab, file) if edition else file.read_text())
+        source = edition.source(lab, file) if edition else file.read_text()
+        texts[file.name] = obscured(source, is_script=any(file.stem in each for each in scripts))
         for style in Style:  # a course has only its own style
             texts[f"{file.stem}.{style}"] = skeleton_of(file, edition.style if edition else style)
     packs = {f"grading/{lab}/reference.pack": packed_texts(texts)} if texts else {}
     second = {f.name: obscured(f.read_text()) for f in sorted(folder.glob("alternative/*.py"))}
     if second and (edition is None or edition.has_second_solution(lab)):
         packs[f"grading/{lab}/alternative.pack"] = packed_texts(second)
+    files = edition.scripts(lab) if edition else sorted(folder.glob(f"{SCRIPT}/*.py"))
+    if script := {file.name: obscured(file.read_text(), is_script=True) for file in files}:
+        packs[f"grading/{lab}/{SCRIPT}.pack"] = packed_texts(script)
     return packs
 
 
 def _course_files(project: Path, labs: Collection[str], edition: Edition) -> Tree:
     """Return the files that only a release of a course has, or that differ in it."""
-    tree = edition.readable_solutions(labs)
+    tree = edition.readable_solutions(labs) | edition.readable_scripts(labs)
     tree["course.toml"] = edition.text
     tree[RELEASED] = msgspec.json.format(msgspec.json.encode(edition.released()), indent=1) + b"\n"
     for lab in labs:

@@ -15,6 +15,7 @@ from distlab.course.publish.shapes import Shape, ShapeIndex, are_similar, shapes
 from distlab.course.publish.skeleton import derive
 from distlab.grade.project.layout import lab_names, lab_number, solutions_folder
 from distlab.grade.project.markers import blocks
+from distlab.grade.project.scripts import SCRIPT
 
 LONG_LINE = 41
 """The length from which a line is searched for in the graders of its lab."""
@@ -37,7 +38,7 @@ class _Code(Struct):
     """The stripped statements of at least :data:`LONG_LINE` characters."""
     shapes: set[Shape] = set()
     second: set[Shape] = set()
-    """The shapes of the second solution's functions."""
+    """The shapes of the other solutions' functions."""
 
     def add(self, other: _Code) -> None:
         self.fingerprints |= other.fingerprints
@@ -172,9 +173,10 @@ def _code_by_part(project: Path) -> dict[str, _Code]:
             provided.add(skeleton)
             for part, code in by_part.items():
                 parts[part].add(code)
-            # The second solution has no markers, so only a module of a single part can be attributed.
-            if len(by_part) == 1 and (second := folder / "alternative" / file.name).exists():
-                parts[min(by_part)].second |= shapes(second.read_text())
+            # The other solutions have no markers, so only a module of a single part can be attributed.
+            for second in (folder / "alternative" / file.name, folder / SCRIPT / file.name):
+                if len(by_part) == 1 and second.exists():
+                    parts[min(by_part)].second |= shapes(second.read_text())
         for part, code in parts.items():
             name = f"{lab_number(lab)}{part}"
             framework = project / _IN_FRAMEWORK.get(name, "")

@@ -24,6 +24,8 @@ _SURVEY_BUDGET = 50_000
 
 def questions_for(program: Program, skeletons: Mapping[str, Source], seed: int) -> Questions:
     """Return the questions. They depend only on the files, the release and the seed."""
+    if program.part.runs_scripts(program.lab.name):
+        return Questions(problem="it is a whole program, with no handlers to ask about")
     random = Random(seed)
     runs, problem = _passing_runs(program, random)
     if not runs:

@@ -17,6 +17,7 @@ from distlab.grade.project.layout import (
     root,
     solutions_folder,
 )
+from distlab.grade.project.scripts import SCRIPT, is_our_script
 
 SOLUTIONS = ("own", "reference", "alternative")
 
@@ -35,6 +36,16 @@ class Layers(NamedTuple):
     pins: dict[str, Path]
     """The file of each module that comes from ``prior``, by module name."""
 
+    @property
+    def search_path(self) -> list[Path]:
+        """The directories from which the lab's modules are imported."""
+        return [self.given, *(folder for folder in self.folders if folder.name != SCRIPT)]
+
+
+def solutions_of(lab: Lab) -> tuple[str, ...]:
+    """Return the names of the lab's solutions, other than mutants and variants."""
+    return (*SOLUTIONS, SCRIPT) if any(part.accepts_script for part in lab.parts) else SOLUTIONS
+
 
 def layers_of(lab: Lab, part: Part, name: str, prior: str) -> Layers:
     """Return the files of solution ``name`` that are used to grade ``part``, or raise :class:`NoSuchThing`."""
@@ -48,16 +59,20 @@ def layers_of(lab: Lab, part: Part, name: str, prior: str) -> Layers:
         if lab.is_capstone:
             raise NoSuchThing(f"lab {lab.number} solution", name, ["own", "reference"])
         folders = [solutions / "alternative", reference]
-    elif name == "reference":
+    elif name in solutions_of(lab):
         folders = [reference]
     elif name.startswith(CHANGED):
         kind = name.partition(":")[0] + "s"
         folders = [reference, *_paths_named(grading, kind)]
     else:
-        raise NoSuchThing("solution", name, [*SOLUTIONS, "mutant:NAME", "variant:NAME"])
+        raise NoSuchThing("solution", name, [*solutions_of(lab), "mutant:NAME", "variant:NAME"])
     held = withholding(lab)
     if name == "alternative" and (embargo := held.of_lab()):
         raise Withheld(f"second solution of lab {lab.number}", embargo)
+    if is_our_script(name) and SCRIPT in solutions_of(lab):
+        if embargo := held.of_script():
+            raise Withheld(f"script for lab {lab.number}", embargo)
+        folders.insert(0, solutions / SCRIPT)
     if embargo := held.of_reference(part):
         raise Withheld(f"reference solution of part {lab.name_of(part)}", embargo)
     return Layers(grading / "given", folders, held.fakes(part, is_own=False))

@@ -34,6 +34,7 @@ class Withholding:
         by_name = withheld_parts(project) if withheld is None else withheld
         if by_name and is_displaced(lab.name, project):
             by_name = {}
+        self._by_name = by_name
         self.withheld = {
             p.code: by_name[lab.name_of(p)] for p in lab.parts if lab.name_of(p) in by_name
         }
@@ -48,6 +49,14 @@ class Withholding:
             return None
         needs = needs_of(self._project, self._lab, part)
         return latest(map(self.withheld.get, (part.code, *needs.required, *needs.helpers)))
+
+    def of_script(self) -> Embargo | None:
+        """Return the embargo on our script, which solves its own part and gives away the similar ones."""
+        names: list[str] = []
+        for part in self._lab.parts:
+            if part.accepts_script:
+                names += [self._lab.name_of(part), *part.adaptable_from]
+        return latest(map(self._by_name.get, names))
 
     def of_bugs(self, part: Part) -> Embargo | None:
         """Return the embargo on the complete set of the part's known bugs."""

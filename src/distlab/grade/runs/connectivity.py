@@ -7,7 +7,7 @@ from itertools import combinations, pairwise
 from typing import NamedTuple
 
 from distlab.check import Entry
-from distlab.faults import Clog, Cut, FillDisk, Partition, Pause, SlowDisk, SlowNode
+from distlab.faults import Clog, Cut, FillDisk, Partition, Pause, SlowDisk, SlowNode, Stall
 from distlab.grade.facts import once_per_run
 from distlab.grade.lab import Run
 from distlab.trace import Event, Kind
@@ -35,7 +35,7 @@ def _caused_by(run: Run, event: Event) -> Iterator[Outage]:
     if event.kind != Kind.FAULT:
         starts = (e.time for e in run.trace.of(Kind.START) if e.node == node and e.id > event.id)
         yield Outage(node, "*", event.time, next(starts, run.time))
-    elif isinstance(fault, Pause | SlowNode | SlowDisk | FillDisk):
+    elif isinstance(fault, Pause | Stall | SlowNode | SlowDisk | FillDisk):
         yield Outage(node, "*", event.time, end)
     elif isinstance(fault, Cut | Clog):
         yield Outage(fault.source, fault.to, event.time, end)

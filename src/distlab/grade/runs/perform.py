@@ -183,6 +183,9 @@ def _job_failure(simulation: Simulation, solution: Solution) -> Problem | None:
 
 def set_up(stage: Stage, scenario: Scenario, record: frozenset[str]) -> Simulation:
     """Return a simulation of the scenario that is ready to run."""
+    if ignored := stage.ignored_faults:
+        faults = (fault for fault in scenario.plan.faults if not isinstance(fault.do, ignored))
+        scenario = scenario.with_faults(tuple(faults))
     simulation = Simulation(
         stage.cluster,
         scenario.plan,
@@ -268,7 +271,7 @@ def problem_of(
             text = (
                 "Livelock: the program kept handling events until the run reached its time limit."
             )
-        case Stuck() if part is not None and part.has_scripts:
+        case Stuck() if part is not None and any(map(solution.is_script, part.modules)):
             state, kind = State.STUCK, Stuck.__name__
             text = "The script ran up to the time limit without waiting. Look for an infinite loop."
         case Stuck():

@@ -41,7 +41,7 @@ from distlab.grader.failures.explain import Explainer, Found, as_break
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.reports.result import Break, PartResult, Problem, PromiseResult, State
 from distlab.grader.reports.sources import Source, label
-from distlab.grader.stages.adversary import Adversary
+from distlab.grader.stages.adversary import Adversary, aimed_at
 from distlab.grader.stages.adversary.recipes import recipe_of
 from distlab.grader.stages.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grader.stages.redelivery import allows_redelivery, redeliveries
@@ -192,9 +192,10 @@ class DeepSearch:
 
     @uncollected()
     def _attack(self, before_run: Callable[[Scenario], bool]) -> None:
-        assert self._part.adversary is not None
+        target = aimed_at(self._part, self._solution).adversary
+        assert target is not None
         self._attacks += 1
-        recipe = recipe_of({"one-way outage": 1, **self._part.adversary.mix}, self._attacks)
+        recipe = recipe_of({"one-way outage": 1, **target.mix}, self._attacks)
         trial = self._adversary.attack(self._attack_seed, self._attacks, recipe)
         self._runs += 1
         self._report_progress()

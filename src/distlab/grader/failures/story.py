@@ -16,6 +16,7 @@ from distlab.check import Verdict, broken
 from distlab.faults import Crash, Redeliver
 from distlab.grade.lab import Lab, Part, Promise
 from distlab.grade.narrator import Narrator, first_of_each
+from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.runs.perform import judge
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
@@ -70,7 +71,7 @@ def tell(
     run = recording.performance.run
     assert run is not None
     with attempting("describe the run in this lab's terms", solution):
-        narrator = narrator_of(lab, part, run.scenario)(run, promise, verdict)
+        narrator = narrator_of(lab, part, run.scenario, solution)(run, promise, verdict)
         return _Telling(part, solution, recording, narrator, also).story()
     # A narrator may fail on the malformed messages of a student's program. The default one does not read them.
     return _Telling(part, solution, recording, Narrator(run, promise, verdict), also).story()
@@ -101,7 +102,9 @@ def with_story(
     return recording
 
 
-def narrator_of(lab: Lab, part: Part, scenario: Scenario | None = None) -> type[Narrator]:
+def narrator_of(
+    lab: Lab, part: Part, scenario: Scenario | None = None, solution: Solution | None = None
+) -> type[Narrator]:
     is_alone = scenario is not None and ONE_NODE in scenario.shape
     if is_alone and part.one_node is not None and not part.one_node.has_real_records:
         return Narrator
@@ -110,6 +113,8 @@ def narrator_of(lab: Lab, part: Part, scenario: Scenario | None = None) -> type[
     module = f"grading.{lab.name}.narrators"
     known = importlib.import_module(module).NARRATORS if find_spec(module) else {}
     narrator: type[Narrator] = known.get(part.code, Narrator)
+    if part.accepts_script and solution is not None and solution.is_script(part.modules[0]):
+        narrator = known.get(f"{part.code} {SCRIPT}", ProgramNarrator)
     return narrator
 
 
@@ -211,15 +216,14 @@ class _Telling:
         if programs is None:
             return []
         struck = struck[:MOST_KEY_FAULTS]
-        chosen = programs.race()
+        effects = []
         for fault in struck:
             if result := consequence(fault, self._run.trace, self._flow.changed):
-                chosen += programs.after_fault(fault, result)
-        judged = programs.judged_steps()
-        chosen += judged or programs.table_steps(self._decisive)
-        steps.add(*(self._events[step] for step in chosen if step <= self._narrator.end))
-        self._key_steps = [*(fault.id for fault in struck), *chosen]
-        return judged
+                effects += programs.after_fault(fault, result)
+        self._key_steps = programs.key_steps(struck, effects, self._decisive)
+        chosen = (self._events[step] for step in self._key_steps if step <= self._narrator.end)
+        steps.add(*(event for event in chosen if event not in struck or event.id in effects))
+        return programs.judged_steps()
 
     def _horizon(self, struck: Sequence[Event], cited: Sequence[Event]) -> int:
         """Return the last event that the story may show. A fault after all evidence does its damage even later."""

@@ -10,6 +10,7 @@ from distlab.grade.narrator import Narrator
 from distlab.grade.solution import Solution
 from distlab.grader.failures.activity import Activities, Activity
 from distlab.grader.failures.programs.lines import ProgramLines
+from distlab.grader.failures.programs.servers import ServerStory
 from distlab.grader.failures.programs.story import ProgramStory
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.state_changes import (
@@ -83,7 +84,8 @@ class StoryState:
                 n: s for n, s in self.states.items() if self._events[n].node in self._programs
             }
             lines = ProgramLines(part, solution, self._run.scenario)
-            self.of_programs = ProgramStory(lines, states, narrator)
+            story = ServerStory if part.accepts_script else ProgramStory
+            self.of_programs = story(lines, states, narrator)
 
     def dataflow(self) -> Dataflow:
         if self._solution.is_sandboxed:

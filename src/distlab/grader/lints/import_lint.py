@@ -40,7 +40,8 @@ def submission_warnings(directories: Iterable[Path]) -> list[str]:
     for directory in directories:
         if (root() / "grading" / directory.name / "__init__.py").exists():
             parts = load_definition(directory.name).parts
-            found += refused_imports(directory.name, {m for part in parts for m in part.importable})
+            of_nodes = [part for part in parts if not part.runs_scripts(directory.name)]
+            found += refused_imports(directory.name, {m for part in of_nodes for m in part.modules})
             for file in (directory / "own_test.py", *sorted(directory.rglob("test_*.py"))):
                 found += _check_file(file, ImportRule(directory, is_test=True))[0]
     omitted = [

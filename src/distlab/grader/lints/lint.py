@@ -14,6 +14,7 @@ Findings are warnings, and never cost points.
 from __future__ import annotations
 
 import ast
+import re
 import threading
 from collections.abc import Iterator
 from pathlib import Path
@@ -151,6 +152,16 @@ def lint_script(file: Path) -> list[Finding]:
     advice = "ignored while grading. To step through a run, use make play"
     found = [each for each in lint(file) if each.text == BREAKPOINT]
     return [Finding(each.file, each.line, each.what, advice) for each in found]
+
+
+def lint_mixture(file: Path) -> list[Finding]:
+    """Return a warning if a module of nodes seems meant as a script, which its part also accepts."""
+    advice = (
+        "this file is graded as a Node, because it imports from distlab or labs, itself or through another file. "
+        "To have it run as a script, remove those imports"
+    )
+    found = (each for each in lint(file) if re.search(r"socket|threading|asyncio|zmq", each.what))
+    return [Finding(each.file, each.line, each.what, advice) for each in found][:1]
 
 
 def find_breakpoints(directory: Path) -> list[Finding]:

@@ -15,7 +15,7 @@ from random import Random
 import msgspec
 from msgspec import Struct
 
-from distlab.grade.lab import Lab, Mutant
+from distlab.grade.lab import Edits, Lab, Mutant
 from distlab.grade.solution import find_mutant, load_mutant, patch
 from distlab.grader.failures.known_bugs import likeness
 from distlab.sim import stream
@@ -93,6 +93,8 @@ def _put_into_variants(
 
 def combined(mutant: Mutant, variant: Mutant) -> tuple[Mutant, ...]:
     """Return the changes that apply both, or none if both replace the same function."""
+    if isinstance(mutant.by, Edits) != isinstance(variant.by, Edits):  # of two different solutions
+        return ()
     if variant.replaces != mutant.replaces:
         return variant, mutant
     if isinstance(variant.by, type) and isinstance(mutant.by, type):

@@ -24,7 +24,7 @@ from msgspec import Struct
 
 import distlab
 from distlab.atomic_files import write_atomically
-from distlab.grade.lab import Lab, Part
+from distlab.grade.lab import Lab
 from distlab.grade.project.layout import NoSuchThing, root, solutions_folder, tutorial_and_lab_names
 from distlab.grade.project.released import withheld_parts
 from distlab.grade.solution import Solution, layers_of
@@ -122,7 +122,9 @@ class ResultCache:
         if (
             inputs
             and len(inputs) == len(recorded)
-            and is_repeatable(result, inputs, lab.part(ask.part))
+            and is_repeatable(
+                result, inputs, lab.part(ask.part).runs_scripts(lab.name, ask.solution)
+            )
         ):
             with contextlib.suppress(OSError, UnicodeError):
                 context = self._context(ask, _solution(lab, ask))
@@ -204,12 +206,12 @@ def _solution(lab: Lab, ask: GradePart) -> Solution:
     return Solution(lab, ask.solution, folders, pins.values())
 
 
-def is_repeatable(result: PartResult, inputs: Sequence[Inputs], part: Part | None = None) -> bool:
+def is_repeatable(result: PartResult, inputs: Sequence[Inputs], of_scripts: bool = False) -> bool:
     """Return whether the result is independent of time and of the machine."""
     promises = [*result.promises, *result.step_failures]
     errors = [*result.troubles, *(p.broken.reason for p in promises if p.broken)]
     modules = {Path(path) for each in inputs for path in each.files if path.endswith(".py")}
-    if part and part.has_scripts:  # their clocks and randomness are simulated
+    if of_scripts:  # their clocks and randomness are simulated
         modules.clear()
     return not (
         result.fault

@@ -33,7 +33,7 @@ class _Recorder(ResultCache):
         read = [Path(path) for each in inputs for path in each.files]
         if (
             len(inputs) == len(recorded)
-            and is_repeatable(result, inputs, lab.part(ask.part))
+            and is_repeatable(result, inputs, lab.part(ask.part).has_scripts)
             and all(path.is_relative_to(root() / "labs" / lab.name) for path in read)
         ):
             self.borrowed[ask.part] = inputs[0].borrowed

@@ -26,7 +26,7 @@ from distlab.grader.reports.result import PartResult
 
 FILE = "skeleton_results.jsonl"
 
-_NEVER_RUN = frozenset({"mutants", "variants", "alternative"})
+_NEVER_RUN = frozenset({"mutants", "variants", "alternative", "script"})
 """The modules and directories that the grading of a skeleton does not use."""
 
 

@@ -10,6 +10,7 @@ from msgspec import Struct
 from distlab.grade.lab import Lab, Part
 from distlab.grade.problems import ACCEPTED
 from distlab.grade.project.layout import NoSuchThing, solutions_folder
+from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import find_mutant, load_definition, load_solution
 from distlab.grader.planted.verify_mutant import Kill
 from distlab.grader.planted.verify_names import Naming, sample
@@ -140,8 +141,9 @@ def correct_solutions(lab: Lab) -> list[str]:
 
 
 def variants_of(lab: Lab, part: Part) -> list[str]:
-    """Return the names of the part's variants, which must also get full points. Load the reference first."""
-    return [f"variant:{variant.name}" for variant in lab.variants() if variant.part == part.code]
+    """Return the names of the part's script and variants, which must get full points. Load the reference first."""
+    names = [f"variant:{variant.name}" for variant in lab.variants() if variant.part == part.code]
+    return [SCRIPT, *names] if part.accepts_script else names
 
 
 def kill_matrix_page(

@@ -109,11 +109,14 @@ class Tree:
             return f"@program/{escaped(str(path.relative_to(self._program)))}{suffix}"
         return f"@{escaped(str(path))}{suffix}"
 
-    def load(self, found: dict[str, bytes], storage: Storage) -> int:
-        """Add what earlier incarnations have left, and return its size."""
+    def load(self, found: dict[str, bytes], storage: Storage, directory: str) -> int:
+        """Add the member's own ``directory``, if any, and what earlier incarnations have left. Return its size."""
         numbers = (int(number) for name in found for number in re.findall(r"@(\d+)", name))
         self.numbers = itertools.count(max(numbers, default=0) + 1)
         folders: dict[str, Directory] = {}
+        if directory:
+            folders[directory] = Directory(stat.S_IFDIR | 0o755, stored=directory, tag=directory)
+            as_directory(self.find(".").inode).put(directory, folders[directory])
         hidden, used = [], 0
         for stored in sorted(found, key=lambda name: name.endswith("@old")):
             prefix, _, last = stored.removesuffix("@old").rpartition("/")

@@ -25,10 +25,12 @@ def volume() -> Volume:
 
 
 class Volume:
-    def __init__(self, storage: Storage, found: dict[str, bytes], program: str) -> None:
+    def __init__(
+        self, storage: Storage, found: dict[str, bytes], program: str, directory: str = ""
+    ) -> None:
         self.storage = storage
         self.tree = Tree(program)
-        self._used = self.tree.load(found, storage)
+        self._used = self.tree.load(found, storage, directory)
 
     # -- contents -------------------------------------------------------------------------------------------------
 

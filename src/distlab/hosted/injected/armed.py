@@ -44,6 +44,9 @@ class Armed:
         self._hooks = hooks
         self._countdowns: list[_Countdown] = []
         self._is_surveying = False
+        self._only_gaps = False
+        self._previous: dict[int, tuple[Place, bool]] = {}
+        """The last place of each thread, and whether it held a lock there."""
         self._visits = Counter[Place]()
         self._visits_at = Counter[tuple[Place, int]]()
         hooks.process_threads = process.threads.all
@@ -56,13 +59,16 @@ class Armed:
     def add(self, order: Arm) -> None:
         if order.number == SURVEY:
             self._is_surveying = True
+            self._only_gaps = order.only_gaps
         else:
             self._countdowns.append(_Countdown(order))
         self._update_hook()
 
     def visit(self, place: Place) -> Arm | None:
         """Count the running thread's visit, and return the fault that strikes now, if any."""
-        if self._is_surveying:
+        if self._only_gaps and not place.is_split:
+            self._survey_gap(place)
+        elif self._is_surveying:
             self._survey(place)
         due = None
         for each in list(self._countdowns):
@@ -88,6 +94,16 @@ class Armed:
     def _update_hook(self) -> None:
         stalls = self._is_surveying or any(not each.order.is_split for each in self._countdowns)
         self._hooks.at_stall_point = self._at_stall_point if stalls else None
+
+    def _survey_gap(self, place: Place) -> None:
+        """Report the first and last place of each stretch without a lock, and the stores within it."""
+        thread = self._process.threads.current
+        previous, was_locked = self._previous.get(thread.number, (place, False))
+        self._previous[thread.number] = place, bool(thread.locks)
+        if thread.locks and not was_locked:
+            self._survey(previous)
+        elif not thread.locks and (was_locked or place.at_store):
+            self._survey(place)
 
     def _survey(self, place: Place) -> None:
         instant = place, self._process.machine.now

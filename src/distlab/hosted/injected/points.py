@@ -15,6 +15,7 @@ from distlab.hosted.repeatable.rewriting import HOOKS
 
 ROUND, EMPTY_ROUND = 0.05, 5.0
 """The microseconds that a round of a loop takes. An empty loop only waits, so fewer rounds will do."""
+INSERTED_NAMES = frozenset((HOOKS, "at_stall_point", "at_loop_round", "process_threads", "number"))
 
 _FUNCTIONS = (ast.FunctionDef, ast.AsyncFunctionDef)
 _WITHOUT_POINT = (

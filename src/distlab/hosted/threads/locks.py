@@ -19,6 +19,8 @@ from distlab.hosted.threads.scheduler import Thread
 class Signal:
     """A lock that one thread waits for and another releases, as in a ``Condition``. It is in no deadlock."""
 
+    _excludes = False
+
     def __init__(self) -> None:
         self._owner: Thread | None = None
         self._process: weakref.ref[RunningProcess] | None = None
@@ -41,6 +43,7 @@ class Signal:
             if self._owner is not None:
                 return False
         self._owner = process.threads.current
+        self._owner.locks += self._excludes
         self._process = weakref.ref(process)
         return True
 
@@ -59,6 +62,7 @@ class Signal:
         if self._owner is None:
             raise RuntimeError("release unlocked lock")
         owner, self._owner = self._owner, None
+        owner.locks -= self._excludes
         self._released(process, owner)
 
     def _released(self, process: RunningProcess, owner: Thread) -> None:
@@ -72,6 +76,8 @@ class Signal:
 
 
 class Lock(Signal):
+    _excludes = True
+
     def __init__(self) -> None:
         super().__init__()
         self._is_signal = False

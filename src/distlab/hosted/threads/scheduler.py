@@ -43,6 +43,8 @@ class Thread:
     """What it waits for without a timeout."""
     is_interrupted: bool = False
     """Whether it is suspended at a place where its code does not expect to wait."""
+    locks: int = 0
+    """The number of locks that it holds."""
     has_ended: bool = False
     is_certain: bool = True
     work: float = 0

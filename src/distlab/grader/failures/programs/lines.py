@@ -26,6 +26,7 @@ from distlab.grade.solution import Solution
 from distlab.grader.failures.programs.senders import SENDING, Senders
 from distlab.grader.failures.recording import PATIENCE, with_watched_handlers
 from distlab.hosted.guards import IS_OVER
+from distlab.hosted.injected.points import INSERTED_NAMES
 from distlab.hosted.node import Program
 from distlab.hosted.snapshots import snapshot, unmangled
 from distlab.hosted.variables import place_of
@@ -55,6 +56,8 @@ class ProgramLines:
         self.before_error: Suspension | None = None
         self.assignments = defaultdict[int, dict[str, Assignment]](dict)
         """For each step, the last assignment to each name."""
+        self.resumed = defaultdict[int, list[Suspension]](list)
+        """For each step, the waits that it ends, except for those with which a round of a loop begins."""
         self.operands: dict[str, str] = {}
         """The local variables on the line whose exception has ended the run."""
         self.senders = Senders()
@@ -114,6 +117,10 @@ class _FrameTracer:
         self._stores = _names_by_line(frame.f_code, "STORE_")
         self._step = lines.step
         self._line = frame.f_lineno
+        self._offset = frame.f_lasti
+        self._loads = _names_by_line(frame.f_code, "LOAD_")
+        self._is_new_round = False
+        """Whether a loop has begun again, and has read nothing since that a wait could outdate."""
         self.suspension: Suspension | None = None
 
     def __call__(self, frame: FrameType, event: str, _: object) -> Any:
@@ -123,8 +130,17 @@ class _FrameTracer:
         elif event == "line" and step:
             if step != self._step:
                 self.suspension = Suspension(frame.f_code, self._line, self._step)
+                if not self._is_new_round:
+                    self._lines.resumed[step].append(self.suspension)
                 self._step = step
                 self._note(frame)  # as in `x = await f()`, which assigns only now
+            if frame.f_lasti < self._offset or "at_loop_round" in self._loads.get(
+                frame.f_lineno, ()
+            ):
+                self._is_new_round = True
+            elif self._loads.get(self._line, set()) - INSERTED_NAMES:
+                self._is_new_round = False
+            self._offset = frame.f_lasti
             self._line = frame.f_lineno
             self._note(frame)
         return self

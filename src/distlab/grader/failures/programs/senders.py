@@ -11,7 +11,7 @@ from pathlib import Path
 from types import FrameType
 from typing import NamedTuple
 
-from distlab.hosted.messages import Datagram, Frames
+from distlab.hosted.messages import payload
 from distlab.hosted.variables import own_frames
 from distlab.trace import Event
 
@@ -43,11 +43,8 @@ class Senders:
 
     def place_of(self, sent: Event) -> str:
         """Return the line, or nothing if only a library's code has sent the packet."""
-        match sent.what:
-            case Frames(frames=[*_, data]) | Datagram(data=data) if data:
-                data = data[:MOST_COMPARED]
-            case _:
-                return ""
+        if not (data := payload(sent.what)[:MOST_COMPARED]):
+            return ""
         earlier = [write for write in self._writes[sent.node] if write.step <= sent.id]
         equal = [write for write in earlier if write.data == data]
         found = equal or [w for w in earlier if data in w.data or data.startswith(w.data)]

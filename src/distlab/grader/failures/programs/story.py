@@ -8,7 +8,7 @@ from __future__ import annotations
 
 import re
 from collections import Counter
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from distlab.faults import Delay
 from distlab.grade.narrator import Narrator
@@ -75,6 +75,13 @@ class ProgramStory:
                 steps.append(event)
         return steps
 
+    def key_steps(
+        self, struck: Sequence[Event], effects: Sequence[int], decisive: int
+    ) -> list[int]:
+        """Return the steps that explain the failure, the best first, given the faults and the steps that show them."""
+        changers = self.judged_steps() or self._table_steps(decisive)
+        return [*(fault.id for fault in struck), *self._race(), *effects, *changers]
+
     def judged_steps(self) -> list[int]:
         """Return the steps that changed judged variables. The last change of each variable comes first."""
         ages: dict[int, int] = {}
@@ -86,7 +93,7 @@ class ProgramStory:
                 ages[step.id] = min(age, ages.get(step.id, age))
         return sorted(ages, key=lambda step: (ages[step], -step))[:MOST_STEPS]
 
-    def table_steps(self, decisive: int) -> list[int]:
+    def _table_steps(self, decisive: int) -> list[int]:
         """Return the last steps that changed a table of the program whose step went wrong."""
         found: list[int] = []
         for step in reversed(self._between(0, self._events[decisive]) if decisive else ()):
@@ -97,7 +104,7 @@ class ProgramStory:
                 break
         return found
 
-    def race(self) -> list[int]:
+    def _race(self) -> list[int]:
         """Return the steps of a wait that was overtaken: its end, its beginning, the change, and the replies."""
         for end in self.judged_steps():
             if wait := self._overtaken_wait(end):

@@ -157,7 +157,7 @@ class Attack(Observer):
 
     def deliver(self, *messages: Sent) -> None:
         """Deliver these messages now, whether they were lost or not."""
-        self.inject(*(Redeliver(m.source, m.to, m.name, m.time, m.skip) for m in messages))
+        self.inject(*(Redeliver(m.source, m.to, m.cls.__name__, m.time, m.skip) for m in messages))
 
     def _note_send(self, parcel: Parcel) -> None:
         source = parcel[0].source

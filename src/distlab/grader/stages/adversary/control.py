@@ -11,6 +11,7 @@ from distlab.faults import Crash, Cut, Partition, Pause, Survival
 from distlab.grader.stages.adversary.attack import UNTIL_ENDED, Attack, Request
 from distlab.grader.stages.adversary.observer import Sent
 from distlab.grader.stages.adversary.tactics import servers_except
+from distlab.sim.packets import Dial
 
 
 class Control:
@@ -82,6 +83,16 @@ class Control:
 
     def carry(self, first: int, sources: Sequence[Address], receivers: Sequence[Address]) -> int:
         """Deliver these servers' messages from ``attack.sent[first]`` on. Return the index of the next message."""
+        end = self._carry_once(first, sources, receivers)
+        if any(sent.cls is Dial for sent in self.attack.sent[first:end]):
+            # The message itself is sent only after the handshake.
+            self._carry_once(end, receivers, sources)
+            return self._carry_once(end, sources, receivers)
+        return end
+
+    def _carry_once(
+        self, first: int, sources: Sequence[Address], receivers: Sequence[Address]
+    ) -> int:
         new = self.attack.sent[first:]
         wanted = {s.content: s for s in new if s.source in sources and s.to in receivers}
         self.attack.deliver(*wanted.values())

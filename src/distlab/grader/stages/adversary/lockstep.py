@@ -10,7 +10,9 @@ from __future__ import annotations
 from distlab.core.values import MS, Address
 from distlab.grader.stages.adversary.attack import Attack, Request
 from distlab.grader.stages.adversary.control import Control
+from distlab.grader.stages.adversary.observer import Sent
 from distlab.grader.stages.adversary.tactics import update
+from distlab.sim.packets import Dial
 
 ROUNDS = 6
 
@@ -68,10 +70,14 @@ class _Side:
         self._offer: Request | None = None
 
     def await_timeout(self) -> None:
-        attack, common = self._attack, self._attack.profile.common
-        new = attack.sent[self._first :]
-        if not any(sent.source == self.rival and sent.name not in common for sent in new):
-            attack.wait_for_send(2 * attack.profile.timeout, [self.rival])
+        attack = self._attack
+        if not any(map(self._is_attempt, attack.sent[self._first :])):
+            attack.wait(2 * attack.profile.timeout, self._is_attempt)
+
+    def _is_attempt(self, sent: Sent) -> bool:
+        """Over TCP, an isolated candidate may get no further than asking for a connection."""
+        is_rare = sent.cls is Dial or sent.name not in self._attack.profile.common
+        return sent.source == self.rival and is_rare
 
     def take_turn(self, copies: int) -> None:
         attack = self._attack
@@ -79,7 +85,9 @@ class _Side:
             self._offer = attack.call(self.rival)
         self._control.let_through([self._offer])
         attack.sleep(4 * MS)
+        if attack.profile.has_programs:  # a late reply would block its connection forever
+            self._control.carry(self._first, self._peers, [self.rival])
         self._first = self._control.carry(self._first, [self.rival], self._peers)
-        attack.sleep(7 * MS)  # long enough for two syncs
+        attack.sleep(attack.profile.handling)
         for _ in range(copies):
             self._control.carry(self._first, self._peers, [self.rival])

@@ -9,6 +9,9 @@ from msgspec import Struct
 
 from distlab.core.codec import encode
 from distlab.core.values import MS, Address, Ok, Outcome, Ticket
+from distlab.faults import Fault, Split, Stall
+from distlab.grader.stages.adversary.kinds import kind_of
+from distlab.hosted.members import programs_of
 from distlab.sim import Simulation
 from distlab.sim.network import Parcel
 from distlab.trace import Kind
@@ -30,6 +33,13 @@ class Profile(Struct, frozen=True):
     """The classes of the messages with which servers complete a client's operation."""
     stores_values: bool = False
     """Whether acknowledged values appear literally on the disks of a majority."""
+    handling: int = 7 * MS
+    """Enough time for a server to answer a message that makes it sync twice."""
+    has_programs: bool = False
+    gaps: tuple[Stall, ...] = ()
+    """The places at which a program's threads use shared state without a lock, or are between two locks."""
+    writes: tuple[Split, ...] = ()
+    """The lines at which a program writes to a TCP socket."""
 
 
 class Sent(NamedTuple):
@@ -39,10 +49,11 @@ class Sent(NamedTuple):
     source: Address
     to: Address
     name: str
-    """The name of its class."""
+    """The name of its class, or the kind of a program's packet."""
     encoded: bytes
     skip: int
     """The number of earlier messages with the same time, link and class."""
+    cls: type
 
     @property
     def route(self) -> tuple[Address, Address, str]:
@@ -87,7 +98,21 @@ class Observer:
 
     def busiest(self) -> Address:
         """Return the server that sent most of the recent messages. In a protocol with a leader, that is the leader."""
-        return max(self.servers, key=[sent.source for sent in self.sent[-RECENT:]].count)
+        recent = self.sent[-RECENT:]
+        if (
+            self.profile.has_programs
+        ):  # a call to a single follower has as many packets as its reply
+            recent = [sent for sent in recent if sent.name in self.profile.of_leader] or recent
+        return max(self.servers, key=[sent.source for sent in recent].count)
+
+    def is_writing(self, server: Address) -> bool:
+        process = self._simulation.up.get(server)
+        return process is not None and bool(process.device.files.unsynced())
+
+    def survey(self, possible: list[Fault]) -> bool:
+        """Collect the gaps and writes of the servers' code. Return whether they are programs."""
+        self._simulation.injector.in_programs.survey(possible, only_gaps=True)
+        return self.servers[0] in programs_of(self._simulation.cluster)
 
     def lacking(self, value: bytes) -> list[Address]:
         """Return the servers on whose durable files the value does not appear. It is no basis for a verdict."""
@@ -138,9 +163,10 @@ class Observer:
 
     def _note_send(self, parcel: Parcel) -> None:
         link, cls, encoded, _ = parcel
+        name = kind_of(cls, encoded)
         if link.to not in self.servers:
-            self._last_to_client = cls.__name__
-            if self._stops_at_reply and cls.__name__ in self.profile.replies:
+            self._last_to_client = name
+            if self._stops_at_reply and name in self.profile.replies:
                 self._stop()
         elif link.source != link.to:
             now, skip = self._simulation.time, -1
@@ -148,7 +174,7 @@ class Observer:
                 if time < now:
                     break
                 skip += earlier[1] is cls
-            sent = Sent(now, link.source, link.to, cls.__name__, encoded, skip)
+            sent = Sent(now, link.source, link.to, name, encoded, skip, cls)
             if link.source not in self.servers:
                 self.requests.append(sent)
                 return

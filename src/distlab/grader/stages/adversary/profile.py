@@ -4,22 +4,42 @@ from __future__ import annotations
 
 from random import Random
 
+from msgspec.structs import replace
+
 from distlab.core.values import MS, SECOND
-from distlab.faults import Crash
+from distlab.faults import Crash, Fault, Split, Stall
 from distlab.grade.lab import Part
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.stages.adversary.attack import Attack
+from distlab.grader.stages.adversary.kinds import PLUMBING
 from distlab.grader.stages.adversary.observer import Profile
 
 SHORTEST, LONGEST = 50 * MS, 2 * SECOND
 """The bounds of the measured timeout."""
+HANDLING_BY_PROGRAM = 14 * MS
+"""A program may sync a file and its directory for each change."""
+MOST_PLACES = 100
 
 
 def profile_of(part: Part, solution: Solution) -> Profile:
     assert part.adversary is not None
     start = Scenario(shape=part.adversary.shapes[0])
-    return measure(Attack(part, solution, start, Profile(), Random(0)))
+    attack = Attack(part, solution, start, Profile(), Random(0))
+    visits: list[Fault] = []
+    if not attack.survey(visits):
+        return measure(attack)
+    profile = measure(attack)
+    places = dict.fromkeys(replace(visit.do, node="", n=1) for visit in visits)
+    return replace(
+        profile,
+        common=profile.common | {PLUMBING},
+        of_leader=profile.of_leader - {PLUMBING},
+        handling=HANDLING_BY_PROGRAM,
+        has_programs=True,
+        gaps=tuple(place for place in places if isinstance(place, Stall))[:MOST_PLACES],
+        writes=tuple(place for place in places if isinstance(place, Split))[:MOST_PLACES],
+    )
 
 
 def measure(attack: Attack) -> Profile:
@@ -41,6 +61,8 @@ def measure(attack: Attack) -> Profile:
     attack.call(busiest if attack.clients() else next(s for s in attack.servers if s != busiest))
     attack.wait_for_reply(2 * LONGEST)
     # The client's retries blur the time of the reply, so the first rare message, such as a vote request, comes first.
-    rare = (s.time for s in attack.sent if s.time > crashed_at and s.name not in common)
+    rare = (
+        s.time for s in attack.sent if s.time > crashed_at and s.name not in (*common, PLUMBING)
+    )
     timeout = min(max(SHORTEST, (next(rare, attack.now) - crashed_at) * 5 // 4), LONGEST)
     return Profile(timeout, common, of_leader, replies, stores_values)

@@ -9,12 +9,14 @@ from random import Random
 from distlab.core.values import MS
 from distlab.faults import Noise
 from distlab.grader.stages.adversary.attack import Attack
+from distlab.grader.stages.adversary.duels import duel, late_votes
 from distlab.grader.stages.adversary.lockstep import lockstep
 from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
 from distlab.grader.stages.adversary.reigns import reigns
 from distlab.grader.stages.adversary.shuffle import shuffle
 from distlab.grader.stages.adversary.takeover import takeover
+from distlab.grader.stages.adversary.threads import crowd, oversleep, tear
 
 Recipe = Callable[[Attack], None]
 
@@ -28,6 +30,11 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "brief loss": (brief_loss,),
     "outage": (outage,),
     "one-way outage": (partial(outage, is_one_way=True),),
+    "crowd": (crowd,),
+    "duel": (duel,),
+    "late votes": (late_votes,),
+    "oversleep": (oversleep,),
+    "tear": (tear,),
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 

@@ -14,6 +14,7 @@ from distlab.faults import SlowDisk
 from distlab.grader.stages.adversary.attack import Attack, Request
 from distlab.grader.stages.adversary.choices import Choices, Comeback
 from distlab.grader.stages.adversary.control import Control
+from distlab.grader.stages.adversary.duels import make_impatient
 from distlab.grader.stages.adversary.election import Election
 
 
@@ -112,6 +113,9 @@ class _Reigns:
     ) -> tuple[Address | None, bool]:
         """Return the new leader, if any, and whether it was found before it had proposed an update."""
         attack, control, offers = self._attack, self._control, self._offers
+        if favorite is not None and attack.profile.has_programs:  # waiting for its turn is too slow
+            make_impatient(control, [favorite], among=quorum)
+            control.resume([favorite])
         if self._does("interrupt the election"):
             step = self._random.randint(1, 3 * attack.majority)
             election = Election(control, quorum, offers, favorite=favorite, interrupt_at=step)

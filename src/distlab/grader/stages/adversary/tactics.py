@@ -4,11 +4,14 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
+from msgspec.structs import replace
+
 from distlab.core.values import MS, Address
 from distlab.faults import (
     Cut,
     Partition,
     Pause,
+    Stall,
 )
 from distlab.grader.stages.adversary.attack import Attack
 
@@ -21,6 +24,15 @@ def servers_except(attack: Attack, *servers: str) -> list[Address]:
 
 def split(attack: Attack, duration: int, *groups: Sequence[str]) -> None:
     attack.inject(Partition(tuple(tuple(sorted(group)) for group in groups), duration))
+
+
+def stall(attack: Attack, server: Address, gaps: list[Stall], least: int, most: int) -> None:
+    durations = (attack.random.randint(least, most) // MS * MS for _ in gaps)
+    attack.inject(*(replace(gap, node=server, duration=next(durations)) for gap in gaps))
+
+
+def some_gaps(attack: Attack, share: float) -> list[Stall]:
+    return [gap for gap in attack.profile.gaps if attack.random.random() < share]
 
 
 def update(attack: Attack) -> None:

@@ -1,0 +1,76 @@
+"""Known bugs of part 13A's script, a Raft with threads. The races come first."""
+
+from distlab.grade.mutants import Mutants
+
+mutants = Mutants("A")
+
+
+def _bug(name: str, story: str, *pairs: tuple[str, str], breaks: str = "DP-S1") -> None:
+    mutants.edit(f"script-{name}", "kv", story, *pairs, breaks=breaks)
+
+
+_bug(
+    "counts-late-votes",
+    "After a call, a candidate checks its role but not its term, so a vote from an earlier election counts.",
+    ('self.is_still("candidate", request["term"])', 'self.role == "candidate"'),
+)
+_bug(
+    "matches-the-grown-log",
+    "After a call, the leader takes the follower to have its whole log, which has grown during the call.",
+    ("self.note_match(name, start)", "self.note_match(name, len(self.log))"),
+)
+_bug(
+    "votes-in-two-steps",
+    "A server decides on a vote and records it in two critical sections, so two candidates can both get it.",
+    (
+        "        if granted:\n",
+        "        self.lock.release()\n        self.lock.acquire()\n        if granted:\n",
+    ),
+)
+_bug(
+    "proposes-when-deposed",
+    "A server checks that it leads before it takes the lock, so it can add an entry in its successor's term.",
+    (
+        '            with self.lock:\n                if self.role == "leader":\n',
+        '            leads = self.role == "leader"\n            with self.lock:\n                if leads:\n',
+    ),
+)
+_bug(
+    "calls-with-the-lock",
+    "The leader holds its lock during a call, so one unreachable follower stops all of its threads.",
+    (
+        "                reply = peer.call(request)\n",
+        "                with self.lock:\n                    reply = peer.call(request)\n",
+    ),
+    breaks="DP-L2",
+)
+_bug(
+    "never-syncs",
+    "A server flushes its journal but never syncs it, so a power failure loses acknowledged entries.",
+    ("        os.fsync(self.file.fileno())\n", ""),
+)
+_bug(
+    "never-flushes",
+    "A server syncs its journal while the record is still in Python's buffer.",
+    ("        self.file.flush()\n", ""),
+)
+_bug(
+    "forgets-its-vote",
+    "A server does not recover its vote, so it can vote again in the same term after a restart.",
+    ('            self.voted_for = record["voted_for"]\n', ""),
+)
+_bug(
+    "keeps-a-torn-record",
+    "A server appends after a torn record, so its next recovery loses all later records.",
+    ("        self.file.truncate(size)\n", ""),
+)
+_bug(
+    "reads-locally",
+    "The leader answers reads from its own state, although another leader may have replaced it.",
+    (
+        '        if request["id"] not in self.clients:\n',
+        '        if request["value"] is None and self.committed == len(self.log):\n'
+        '            self.tell(client, {"id": request["id"], "values": self.lists.get(request["key"], [])})\n'
+        '        elif request["id"] not in self.clients:\n',
+    ),
+)

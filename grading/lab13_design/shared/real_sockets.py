@@ -1,0 +1,62 @@
+"""Runs a script of part 13A, and its client, on the loopback interface."""
+
+from __future__ import annotations
+
+import contextlib
+import random
+import socket
+from collections.abc import Iterator
+
+from distlab.core import Address
+from distlab.core.cluster import Cluster, Member
+from distlab.grade.solution import Solution
+from distlab.hosted.live import on_real_sockets
+from distlab.live.process.mailbox import mailbox_of
+from grading.lab13_design.shared.scripts import DatagramClient, servers_at
+from labs.lab13_design.protocol import ServerConfig
+
+HOST = "127.0.0.1"
+PORTS = range(20_000, 32_000)
+"""These are below the ports that the kernel gives to new connections, which could take that of a killed server."""
+
+
+class PortsConfig(ServerConfig, frozen=True):
+    ports: dict[Address, int]
+
+
+class SocketClient(DatagramClient):
+    config: PortsConfig
+    udp: socket.socket
+
+    def on_start(self) -> None:
+        super().on_start()
+        self.udp = socket.socket(type=socket.SOCK_DGRAM)
+        self.udp.bind((HOST, 0))
+        mailbox_of(self).watch(self.udp.fileno(), self._read)
+
+    def _transmit(self, server: Address, data: bytes) -> None:
+        with contextlib.suppress(OSError):  # the retry timer covers this loss too
+            self.udp.sendto(data, (HOST, self.config.ports[server]))
+
+    def _read(self) -> None:
+        self._receive(self.udp.recv(65_536), "a server")
+
+
+def real_cluster(
+    solution: Solution, servers: tuple[Address, ...], client: type[SocketClient] = SocketClient
+) -> Cluster:
+    ports = dict(zip(servers, _free_ports(), strict=False))
+    members = servers_at(solution, {name: f"{HOST}:{ports[name]}" for name in servers})
+    members["client"] = Member(client, PortsConfig(servers, ports), "client")
+    return on_real_sockets(Cluster(members))
+
+
+def _free_ports() -> Iterator[int]:
+    for port in random.SystemRandom().sample(PORTS, 200):
+        try:
+            for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
+                with socket.socket(type=kind) as probe:
+                    probe.bind((HOST, port))
+        except OSError:
+            continue
+        yield port

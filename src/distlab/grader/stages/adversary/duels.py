@@ -1,0 +1,104 @@
+"""Attacks in which two chosen servers compete for one term. They repeat no message, so they also work over TCP.
+
+A server that was paused for longer than its timeout campaigns as soon as it resumes, and one that has just restarted
+does not. That lets the adversary choose who campaigns, and when.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+
+from distlab.core.values import MS, Address
+from distlab.faults import Cut
+from distlab.grader.stages.adversary.attack import ROUND_TRIP, UNTIL_ENDED, Attack
+from distlab.grader.stages.adversary.control import Control
+from distlab.grader.stages.adversary.election import Election
+from distlab.grader.stages.adversary.tactics import some_gaps, stall, update
+
+
+def make_impatient(
+    control: Control, rivals: Sequence[Address], among: Sequence[Address] = ()
+) -> None:
+    """Leave the rivals paused with expired timeouts, and the other servers freshly started."""
+    attack = control.attack
+    others = [server for server in among or attack.servers if server not in rivals]
+    control.pause(rivals)
+    control.power_off(others)
+    attack.sleep(attack.timeouts(1.6, 2))
+    control.resume(others)
+    attack.sleep(attack.profile.handling)
+
+
+def _begin(attack: Attack) -> tuple[Control, list[Address]]:
+    """Return the servers in random order, with the leader last if there is one."""
+    if attack.random.random() < 0.4:
+        update(attack)
+    attack.sleep(2 * attack.profile.handling)
+    control, busiest = Control(attack), attack.busiest()
+    return control, [*control.others(busiest), busiest]
+
+
+def _await_votes(attack: Attack, voter: Address) -> None:
+    """Run until the voter sends its first answer, or its second, since some designs ask twice."""
+    for _ in range(attack.random.choice([1, 1, 2])):
+        attack.wait_for_send(3 * ROUND_TRIP, [voter])
+
+
+def _serve(control: Control, group: Sequence[Address]) -> None:
+    """Let the group's first server try to finish an update."""
+    control.connect(group)
+    control.ask(group[:1])
+    control.attack.wait_for_reply(control.attack.timeouts(0.4, 0.5))
+
+
+def duel(attack: Attack) -> None:
+    """Let two rivals ask one shared voter, which restarts between them, or has stalled threads."""
+    control, (*others, shared) = _begin(attack)
+    sides = [[*half, shared] for half in (others[::2], others[1::2])]
+    make_impatient(control, others[:2])
+    handling = attack.profile.handling
+    if attack.random.random() < 0.6:
+        stall(attack, shared, some_gaps(attack, 0.3), handling // 2, handling)
+        control.connect(*sides)
+        attack.sleep(3 * ROUND_TRIP + handling)
+    else:
+        for side in sides:
+            control.connect(side)
+            _await_votes(attack, shared)
+            with attack.during(Cut(side[0], shared, UNTIL_ENDED)):
+                attack.sleep(handling)
+                control.connect(side[:-1])
+            control.restart(shared)
+            attack.sleep(handling)
+    for side in sides:
+        _serve(control, side)
+    attack.heals = attack.random.random() < 0.2
+
+
+def late_votes(attack: Attack) -> None:
+    """Keep a candidate's votes from it until another server leads, and it has begun its next attempt."""
+    control, (candidate, *others) = _begin(attack)
+    make_impatient(control, [candidate])
+    first = len(attack.sent)
+    # A call that times out early never sees a late reply, but its thread may stall just after a timely one.
+    duration = attack.timeouts(1.2, 1.6) if attack.random.random() < 0.4 else 0
+    end = attack.now + duration
+    for gap in some_gaps(attack, 0.3) if duration else ():
+        stall(attack, candidate, [gap] * len(others), duration, duration)
+    control.connect(attack.servers)
+    attack.wait_for_send(3 * ROUND_TRIP, others)
+    attack.sleep(5 * MS if duration else 0)
+    control.connect(others)
+    control.pause([candidate])
+    if (leader := Election(control, others, {}).run()) is None:
+        return
+    attack.wait_for_reply(2 * ROUND_TRIP)
+    attack.sleep(max(0, end - attack.now - ROUND_TRIP))
+    seen = len(attack.sent)
+    control.resume([candidate])
+    if all(sent.source != candidate for sent in attack.sent[seen:]):
+        attack.wait_for_send(attack.profile.timeout, [candidate], is_rare=False)
+    control.carry(first, control.others(candidate, leader), [candidate])
+    attack.sleep(2 * ROUND_TRIP)
+    _serve(control, [candidate, *control.others(candidate, leader)])
+    attack.heals = attack.random.random() < 0.2
