@@ -11,7 +11,7 @@ from distlab.core import Address
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.solution import Solution
 from distlab.hosted.live import on_real_sockets
-from distlab.live.process.mailbox import mailbox_of
+from distlab.live import mailbox_of
 from grading.lab13_design.shared.scripts import DatagramClient, servers_at
 from labs.lab13_design.protocol import ServerConfig
 
