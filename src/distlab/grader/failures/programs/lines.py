@@ -134,16 +134,18 @@ class _FrameTracer:
                     self._lines.resumed[step].append(self.suspension)
                 self._step = step
                 self._note(frame)  # as in `x = await f()`, which assigns only now
-            if frame.f_lasti < self._offset or "at_loop_round" in self._loads.get(
-                frame.f_lineno, ()
-            ):
-                self._is_new_round = True
-            elif self._loads.get(self._line, set()) - INSERTED_NAMES:
-                self._is_new_round = False
-            self._offset = frame.f_lasti
+            self._follow_loops(frame)
             self._line = frame.f_lineno
             self._note(frame)
         return self
+
+    def _follow_loops(self, frame: FrameType) -> None:
+        is_while = "at_loop_round" in self._loads.get(frame.f_lineno, ())
+        if is_while or frame.f_lasti < self._offset:
+            self._is_new_round = True
+        elif self._loads.get(self._line, set()) - INSERTED_NAMES - {IS_OVER}:
+            self._is_new_round = False
+        self._offset = frame.f_lasti
 
     def _note(self, frame: FrameType) -> None:
         names = self._stores.get(self._line)

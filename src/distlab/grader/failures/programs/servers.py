@@ -152,7 +152,9 @@ class ServerStory(ProgramStory):
         if wait.since not in self._states or isinstance(self._events[step].what, FsyncReturn):
             return []
         changed = self._changes(self._states[wait.since][1], self._states[step][0])
-        return [f"{name} ({change})" for name, change in changed.items()][:MOST_CHANGES]
+        used = names_in(wait.code)
+        names = sorted(changed, key=lambda name: used.isdisjoint(name.split(".")[-1:]))
+        return [f"{name} ({changed[name]})" for name in names[:MOST_CHANGES]]
 
     def changes(self, step: int, before: Mapping[str, str]) -> Iterator[str]:
         if wait := self._overtaken_wait(step):
