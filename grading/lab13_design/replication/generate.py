@@ -33,7 +33,8 @@ TARGET = Target(
         "outage": 1,
     },
     attacks_on_scripts={
-        "reigns": 66,
+        "reigns": 52,
+        "comeback": 14,
         "duel": 36,
         "late votes": 10,
         "oversleep": 18,

@@ -74,3 +74,9 @@ _bug(
         '        elif request["id"] not in self.clients:\n',
     ),
 )
+_bug(
+    "commits-old-entries",
+    "A leader commits an earlier term's entry by counting its copies, as in Figure 8 of the Raft paper.",
+    ("if self.term_before(replicated) == self.term:", "if replicated > self.committed:"),
+    ("        self.propose({})", ""),
+)

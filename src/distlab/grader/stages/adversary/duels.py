@@ -1,4 +1,4 @@
-"""Attacks in which two chosen servers compete for one term. They repeat no message, so they also work over TCP.
+"""Attacks in which two chosen servers compete. They repeat no message, so they also work over TCP.
 
 A server that was paused for longer than its timeout campaigns as soon as it resumes, and one that has just restarted
 does not. That lets the adversary choose who campaigns, and when.
@@ -101,4 +101,40 @@ def late_votes(attack: Attack) -> None:
     control.carry(first, control.others(candidate, leader), [candidate])
     attack.sleep(2 * ROUND_TRIP)
     _serve(control, [candidate, *control.others(candidate, leader)])
+    attack.heals = attack.random.random() < 0.2
+
+
+def _crown(control: Control, quorum: list[Address]) -> None:
+    """Restart the quorum, and run until its first server leads. One with an old term needs several attempts."""
+    attack, favorite = control.attack, quorum[0]
+    control.power_off(attack.servers)
+    control.resume([favorite])
+    attack.sleep(attack.profile.handling)
+    for _ in range(3):
+        make_impatient(control, [favorite], among=quorum)
+        control.connect(quorum)
+        if attack.wait(
+            attack.timeouts(0.3, 0.4), lambda sent: sent.name in attack.profile.of_leader
+        ):
+            return
+
+
+def comeback(attack: Attack) -> None:
+    """Two leaders in turn keep an update to themselves, and then both return, as in Figure 8 of the Raft paper."""
+    control, (first, second, *others) = _begin(attack)
+    voters = others[: attack.majority - 1]
+    requests = []
+    for leader in (first, second):
+        _crown(control, [leader, *voters])
+        attack.sleep(attack.random.choice([0, 0, 2 * ROUND_TRIP]))
+        control.power_off(voters)
+        requests.append(attack.call(leader))
+        control.let_through(requests[-1:])
+        attack.sleep(attack.profile.handling)
+    _crown(control, [first, *voters])
+    attack.sleep(attack.random.choice([0, attack.random.randrange(ROUND_TRIP)]))
+    control.let_through(requests[:1])
+    attack.wait(attack.timeouts(0.4, 0.5), or_reply=True)
+    _crown(control, [second, *voters])
+    _serve(control, [second, *voters])
     attack.heals = attack.random.random() < 0.2

@@ -9,7 +9,7 @@ from random import Random
 from distlab.core.values import MS
 from distlab.faults import Noise
 from distlab.grader.stages.adversary.attack import Attack
-from distlab.grader.stages.adversary.duels import duel, late_votes
+from distlab.grader.stages.adversary.duels import comeback, duel, late_votes
 from distlab.grader.stages.adversary.lockstep import lockstep
 from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
@@ -31,6 +31,7 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "outage": (outage,),
     "one-way outage": (partial(outage, is_one_way=True),),
     "crowd": (crowd,),
+    "comeback": (comeback,),
     "duel": (duel,),
     "late votes": (late_votes,),
     "oversleep": (oversleep,),
