@@ -4,12 +4,13 @@ from __future__ import annotations
 
 import re
 from collections.abc import Iterable, Iterator
+from functools import cached_property
 from itertools import zip_longest
 from typing import Any
 
 from distlab.grade.narrator import DesignNarrator, first_of_each, labeled, strings_in, summarized
 from distlab.hosted.labs import Datagram, detailed, payload
-from distlab.hosted.narrator import ProgramNarrator
+from distlab.hosted.narrator import ProgramNarrator, whole_messages
 from distlab.trace import Event, Kind
 from grading.lab13_design.replication.cluster import CLIENT
 from labs.lab13_design.causal_protocol import Get, Put
@@ -93,13 +94,22 @@ class AnyScript(ProgramNarrator, AnyDesign):
     view = DesignNarrator.view
     """Most threads wait at the same lines all the time, and a stuck run lists them anyway."""
 
+    @cached_property
+    def _wholes(self) -> dict[Any, tuple[bytes, bool]]:
+        return whole_messages(self.run.trace)
+
+    def _whole(self, message: Any) -> tuple[bytes, bool]:
+        return self._wholes.get(message, (payload(message), True))
+
     def name(self, message: Any) -> str:
-        data = payload(message)
+        data, _ = self._whole(message)
         return detailed(data, self._disputed) if data else super().name(message)
 
     def phrase(self, event: Event) -> str:
         if event.kind == Kind.WRITE and event.verb == "append":  # an fsync would be a later step
             return f"writes {event.path!r}"
+        if event.kind == Kind.DELIVER and not self._whole(event.what)[1]:
+            return f"receives only a piece of {self.name(event.what)} from {event.peer}"
         return super().phrase(event)
 
     def why(self) -> str:
@@ -110,10 +120,12 @@ class AnyScript(ProgramNarrator, AnyDesign):
     def proof(self) -> Iterator[Event]:
         returns = [event for event in self.evidence if event.kind == Kind.RETURN]
         replies = [self.events[self.events[event.cause].cause] for event in returns]
+        arrivals = [
+            e for e in self.find(Kind.DELIVER) if e.peer != CLIENT and self._whole(e.what)[1]
+        ]
         for value in self.disputed():
             mention = re.compile(rb"(?<![a-z0-9])%b(?![a-z0-9])" % re.escape(value.encode()))
-            arrivals = [e for e in self.find(Kind.DELIVER) if mention.search(payload(e.what))]
-            between = (event for event in arrivals if event.peer != CLIENT)
+            between = [event for event in arrivals if mention.search(self._whole(event.what)[0])]
             for arrival in first_of_each(between, lambda event: event.node):
                 yield from (self.events[arrival.cause], arrival)
         yield from replies

@@ -33,10 +33,10 @@ TARGET = Target(
         "outage": 1,
     },
     attacks_on_scripts={
-        "reigns": 52,
+        "reigns": 46,
         "comeback": 14,
         "duel": 36,
-        "late votes": 10,
+        "late votes": 16,
         "oversleep": 18,
         "lockstep": 3,
         "patient lockstep": 6,

@@ -3,13 +3,15 @@
 from __future__ import annotations
 
 import re
-from collections import Counter
+from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
 from distlab.grade.narrator import DesignNarrator, ProtocolNarrator, bracketed, listed
+from distlab.hosted.decoding.pieces import Joiner
 from distlab.hosted.messages import (
     Accept,
+    Frames,
     FsyncReturn,
     FsyncStart,
     Invoke,
@@ -17,6 +19,7 @@ from distlab.hosted.messages import (
     SocketTick,
     Timeout,
     Window,
+    payload,
 )
 from distlab.sim.packets import Close, Dial, Packet, Reset, Segment
 from distlab.trace import Event, Kind, Trace
@@ -36,6 +39,20 @@ def is_plumbing(event: Event) -> bool:
     """Return whether a program cannot see this event, as with a handshake."""
     what = event.lost_message if event.kind == Kind.DROP else event.what
     return isinstance(what, SocketTick) or (isinstance(what, Packet) and what.is_plumbing)
+
+
+def whole_messages(trace: Trace) -> dict[Segment, tuple[bytes, bool]]:
+    """Return the message of which each segment is a piece, and whether it is the last one."""
+    joiners = defaultdict[int, Joiner](Joiner)
+    pieces = defaultdict[int, list[Segment]](list)
+    found = {}
+    for event in trace.sent(Frames):
+        segment = event.what
+        if data := payload(segment):
+            pieces[segment.end].append(segment)
+            if whole := joiners[segment.end].add(data):
+                found.update({each: (whole, each is segment) for each in pieces.pop(segment.end)})
+    return found
 
 
 def for_diagrams(trace: Trace, needed: Collection[int]) -> Trace:

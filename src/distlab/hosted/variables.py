@@ -67,9 +67,12 @@ class Variables:
     def _stacks(self) -> Iterator[tuple[str, list[FrameType]]]:
         """Yield the program's own frames in each thread and task, with what tells its locals from the main code's."""
         main, *others = self._process.threads.all
-        yield "", own_frames(main.stack.gr_frame)
+        outer = own_frames(_outside_the_loop(main.stack.gr_frame))
+        yield "", outer
         for number, frames in self._task_stacks():
             yield f"#{number}" if number > 1 else "", frames
+        # A task or callback that blocks, as in fsync, must not give the program's objects other names meanwhile.
+        yield "", own_frames(main.stack.gr_frame)[len(outer) :]
         for thread in others:
             yield f"#t{thread.number}", own_frames(thread.stack.gr_frame)
 
@@ -82,6 +85,11 @@ class Variables:
                     frames.append(frame)
                 coroutine = coroutine.cr_await
             yield number, frames
+
+
+def _outside_the_loop(top: FrameType | None) -> FrameType | None:
+    frames = (frame for frame, _ in traceback.walk_stack(top)) if top else ()
+    return next((frame for frame in frames if frame.f_code.co_name == "run_forever"), top)
 
 
 def _locals_of(frame: FrameType) -> Mapping[str, Any]:

@@ -24,7 +24,9 @@ MOST_RACES = 3
 MOST_OF_A_KIND = 6
 _WORD = re.compile(r"(?!None)'?[A-Za-z_]+\d?'?")
 """A role, a flag or a server's name."""
-_TIME = re.compile(r"\d+\.\d{4,}")
+_TIME = re.compile(r"\d{4,}\.\d+|\d+\.\d{4,}")
+_MACHINERY = re.compile(r"<\w*(?:Stream\w+|[sS]ocket|Task|Thread|Proxy|IOWrapper)>")
+"""A pool of connections or threads changes all the time."""
 
 
 class ServerStory(ProgramStory):
@@ -44,6 +46,9 @@ class ServerStory(ProgramStory):
             elif event.node not in has_received:
                 names.update(after)
         names.update(name for name in self._names if "." in name)
+        for before, after in self._states.values():
+            names -= before.keys() - after.keys()
+            names -= {name for name in after if _MACHINERY.search(after[name])}
         return {name for name in names if "#" not in name}
 
     def _is_judged(self, name: str) -> bool:
@@ -129,12 +134,13 @@ class ServerStory(ProgramStory):
                 yield from [s.id for s in self._steps if s.node == fault.node and s.time >= end][:1]
 
     def _races(self) -> list[int]:
-        """Return the steps that changed a variable after an overtaken wait, the longest wait first."""
-        waits = {}
+        """Return the steps that changed a variable after an overtaken wait, the longest at each line."""
+        longest: dict[int, tuple[int, int]] = {}
         for step in self._steps:
             if self._changed.get(step.id) and (wait := self._overtaken_wait(step.id)):
-                waits[step.id] = step.time - self._events[wait.since].time
-        return sorted(waits, key=waits.__getitem__, reverse=True)[:MOST_RACES]
+                found = step.time - self._events[wait.since].time, step.id
+                longest[wait.line] = max(found, longest.get(wait.line, found))
+        return [step for _, step in sorted(longest.values(), reverse=True)[:MOST_RACES]]
 
     def _overtaken_wait(self, step: int) -> Suspension | None:
         attributes = {name.rpartition(".")[2] for name in self._ever_changed}
@@ -157,14 +163,14 @@ class ServerStory(ProgramStory):
         return [f"{name} ({changed[name]})" for name in names[:MOST_CHANGES]]
 
     def changes(self, step: int, before: Mapping[str, str]) -> Iterator[str]:
-        if wait := self._overtaken_wait(step):
-            yield self._continuation(wait)
-            yield f"changed during that wait: {', '.join(self._changed_during(wait, step))}"
         is_start = self._events[step].kind == Kind.START
         changed = list(self._changed.get(step, {}).items())
         for name, change in changed if is_start else changed[:MOST_CHANGES]:
             assignment = None if is_start else self._assignment(step, name)
             yield f"{name}: {change}" + (f" at {assignment.place.split()[0]}" if assignment else "")
+        if wait := self._overtaken_wait(step):
+            yield self._continuation(wait)
+            yield f"changed during that wait: {', '.join(self._changed_during(wait, step))}"
 
     def columns(self, state: Mapping[str, str], is_stuck: bool) -> dict[str, str]:
         varying = {name: text for name, text in state.items() if name in self._ever_changed}

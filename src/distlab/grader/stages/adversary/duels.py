@@ -13,6 +13,7 @@ from distlab.faults import Cut
 from distlab.grader.stages.adversary.attack import ROUND_TRIP, UNTIL_ENDED, Attack
 from distlab.grader.stages.adversary.control import Control
 from distlab.grader.stages.adversary.election import Election
+from distlab.grader.stages.adversary.kinds import PLUMBING
 from distlab.grader.stages.adversary.tactics import some_gaps, stall, update
 
 
@@ -38,10 +39,10 @@ def _begin(attack: Attack) -> tuple[Control, list[Address]]:
     return control, [*control.others(busiest), busiest]
 
 
-def _await_votes(attack: Attack, voter: Address) -> None:
-    """Run until the voter sends its first answer, or its second, since some designs ask twice."""
+def _await_votes(attack: Attack, voters: Sequence[Address]) -> None:
+    """Run until a voter sends the first answer, or the second, since some designs ask twice."""
     for _ in range(attack.random.choice([1, 1, 2])):
-        attack.wait_for_send(3 * ROUND_TRIP, [voter])
+        attack.wait(3 * ROUND_TRIP, lambda sent: sent.source in voters and sent.name != PLUMBING)
 
 
 def _serve(control: Control, group: Sequence[Address]) -> None:
@@ -64,7 +65,7 @@ def duel(attack: Attack) -> None:
     else:
         for side in sides:
             control.connect(side)
-            _await_votes(attack, shared)
+            _await_votes(attack, [shared])
             with attack.during(Cut(side[0], shared, UNTIL_ENDED)):
                 attack.sleep(handling)
                 control.connect(side[:-1])
@@ -86,7 +87,7 @@ def late_votes(attack: Attack) -> None:
     for gap in some_gaps(attack, 0.3) if duration else ():
         stall(attack, candidate, [gap] * len(others), duration, duration)
     control.connect(attack.servers)
-    attack.wait_for_send(3 * ROUND_TRIP, others)
+    _await_votes(attack, others)
     attack.sleep(5 * MS if duration else 0)
     control.connect(others)
     control.pause([candidate])
@@ -137,4 +138,24 @@ def comeback(attack: Attack) -> None:
     attack.wait(attack.timeouts(0.4, 0.5), or_reply=True)
     _crown(control, [second, *voters])
     _serve(control, [second, *voters])
+    attack.heals = attack.random.random() < 0.2
+
+
+def overtake(attack: Attack) -> None:
+    """Let a candidate's votes arrive just after it has heard of a rival's later term. No call has time to expire."""
+    control, (candidate, rival, *voters) = _begin(attack)
+    handling = attack.profile.handling
+    make_impatient(control, [candidate, rival])
+    control.connect([rival])  # its first attempt reaches nobody
+    attack.sleep(handling)
+    make_impatient(control, [candidate, rival])
+    first = len(attack.sent)
+    control.connect([candidate, *voters])
+    _await_votes(attack, voters)
+    control.connect([rival, *voters], [rival, candidate])
+    attack.sleep(2 * ROUND_TRIP + handling)
+    _serve(control, [rival, *voters])
+    control.carry(first, voters, [candidate])
+    attack.sleep(handling)
+    _serve(control, [candidate, *voters])
     attack.heals = attack.random.random() < 0.2

@@ -7,31 +7,40 @@ A wrong guess only weakens an attack.
 from __future__ import annotations
 
 import re
+from collections import defaultdict
 from collections.abc import Iterator
 from functools import lru_cache
 
 from distlab.core.values import Message
 from distlab.hosted.decoding import MOST_EXAMINED, json_in
+from distlab.hosted.decoding.pieces import Joiner
 from distlab.hosted.messages import payload
 from distlab.sim.network import readable
-from distlab.sim.packets import Packet
+from distlab.sim.packets import Packet, Segment
 
 PLUMBING = "(plumbing)"
-"""The kind of a packet that says nothing about the protocol, such as a handshake or the head of an HTTP request."""
+"""The kind of a packet that says nothing about the protocol, such as a handshake or the first piece of a message."""
 MOST_WORDS = 6
-LONGEST_PREFIX = 4
 
 _METHOD = re.compile(rb"<methodName>([\w.]+)")
 _NAME = re.compile(rb"<name>(\w+)")
 _WORD = re.compile(rb"[A-Za-z_]{4,}")
 
 
-def kind_of(cls: type[Message], encoded: bytes) -> str:
-    if not issubclass(cls, Packet):
-        return cls.__name__
-    data = payload(readable(cls, encoded))
-    is_header = len(data) <= LONGEST_PREFIX or data.endswith(b"\r\n\r\n")
-    return PLUMBING if is_header else _kind_of_bytes(data[:MOST_EXAMINED])
+class Kinds:
+    """Follows the messages of one run."""
+
+    def __init__(self) -> None:
+        self._joiners = defaultdict[int, Joiner](Joiner)
+
+    def of(self, cls: type[Message], encoded: bytes) -> str:
+        if not issubclass(cls, Packet):
+            return cls.__name__
+        packet = readable(cls, encoded)
+        data = payload(packet)
+        if data and isinstance(packet, Segment):
+            data = self._joiners[packet.end].add(data)
+        return _kind_of_bytes(data[:MOST_EXAMINED]) if data.strip() else PLUMBING
 
 
 @lru_cache(maxsize=256)

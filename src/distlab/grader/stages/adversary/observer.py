@@ -10,7 +10,7 @@ from msgspec import Struct
 from distlab.core.codec import encode
 from distlab.core.values import MS, Address, Ok, Outcome, Ticket
 from distlab.faults import Fault, Split, Stall
-from distlab.grader.stages.adversary.kinds import kind_of
+from distlab.grader.stages.adversary.kinds import Kinds
 from distlab.hosted.members import programs_of
 from distlab.sim import Simulation
 from distlab.sim.network import Parcel
@@ -84,6 +84,7 @@ class Observer:
         self.reply_classes: set[str] = set()
         """The classes of the last message to a client before each return."""
         self._last_to_client = ""
+        self._kinds = Kinds()
         self._returns = 0
         self.acknowledged: list[bytes] = []
         """The values that successful operations have written or returned, in order."""
@@ -163,7 +164,7 @@ class Observer:
 
     def _note_send(self, parcel: Parcel) -> None:
         link, cls, encoded, _ = parcel
-        name = kind_of(cls, encoded)
+        name = self._kinds.of(cls, encoded)
         if link.to not in self.servers:
             self._last_to_client = name
             if self._stops_at_reply and name in self.profile.replies:

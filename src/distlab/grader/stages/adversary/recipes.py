@@ -9,7 +9,7 @@ from random import Random
 from distlab.core.values import MS
 from distlab.faults import Noise
 from distlab.grader.stages.adversary.attack import Attack
-from distlab.grader.stages.adversary.duels import comeback, duel, late_votes
+from distlab.grader.stages.adversary.duels import comeback, duel, late_votes, overtake
 from distlab.grader.stages.adversary.lockstep import lockstep
 from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
@@ -33,7 +33,7 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "crowd": (crowd,),
     "comeback": (comeback,),
     "duel": (duel,),
-    "late votes": (late_votes,),
+    "late votes": (late_votes, overtake),
     "oversleep": (oversleep,),
     "tear": (tear,),
 }

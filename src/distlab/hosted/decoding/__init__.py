@@ -7,6 +7,8 @@ import json
 import pickletools
 import re
 from collections.abc import Collection
+from itertools import groupby
+from operator import itemgetter
 
 import msgspec
 
@@ -76,9 +78,13 @@ def _abridged(value: object, disputed: Collection[str], depth: int = 0) -> objec
     items = [_abridged(item, disputed, depth + 1) for item in value]
     if not depth or len(_as_json(items)) <= LONGEST // 2:
         return items
-    kept = [item for item in items if any(_as_json(one) in _as_json(item) for one in disputed)]
-    kept = kept or items[-1:]
-    return items if len(kept) == len(items) else [*kept, f"({len(items) - len(kept)} more)"]
+    is_kept = [any(_as_json(one) in _as_json(item) for one in disputed) for item in items]
+    is_kept[-1] |= not any(is_kept)
+    shown: list[object] = []
+    for keeps, pairs in groupby(zip(is_kept, items, strict=True), key=itemgetter(0)):
+        run = [item for _, item in pairs]
+        shown += run if keeps else [f"({len(run)} more)"]
+    return shown
 
 
 def _as_json(value: object) -> str:
