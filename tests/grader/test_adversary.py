@@ -11,6 +11,9 @@ from distlab.grader.failures.minimise import minimise
 from distlab.grader.stages.adversary import Adversary
 from distlab.grader.stages.adversary.recipes import KINDS, recipe_of
 
+NODES = [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")]
+SCRIPT = ("13", "A", "script")
+
 
 def loaded(number, code, name="reference"):
     lab = load_lab(number)
@@ -23,13 +26,15 @@ def first_failure(part, solution, kind, attacks):
     return next((trial for trial in trials if not trial.passes(part.promises)), None)
 
 
+def programs_and_kinds():
+    """A crowd consists of stalls and split writes, which a node does not have."""
+    for kind in KINDS:
+        for program in [SCRIPT] if kind == "crowd" else [*NODES, SCRIPT]:
+            yield pytest.param(program, kind, id=f"{kind}-{''.join(program)}")
+
+
 @pytest.mark.repetitive
-@pytest.mark.parametrize(
-    "program",
-    [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")],
-    ids="".join,
-)
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize(("program", "kind"), list(programs_and_kinds()))
 def test_an_attack_replays_exactly(program, kind):
     part, solution = loaded(*program)
     adversary = Adversary(part, solution)

@@ -35,6 +35,8 @@ class ProgramFaults:
         self._numbers = itertools.count(SURVEY + 1)
         self._possible: list[Fault] | None = None
         self._survey = Arm(SURVEY)
+        self.stalled_until = 0
+        """The end of the last stall that has struck."""
 
     def survey(self, possible: list[Fault], *, only_gaps: bool = False) -> None:
         """Append the stalls and splits that could strike in this run, without changing it. Call this first."""
@@ -62,6 +64,16 @@ class ProgramFaults:
             sim.after(0, self._arm, process)
         else:
             self._arm(process)
+
+    def withdraw(self) -> list[Trigger]:
+        """Cancel the faults that have not struck yet, and return their triggers."""
+        withdrawn = list(self._waiting.values())
+        self._waiting.clear()
+        for waiting in withdrawn:
+            process = self._sim.up.get(Address(waiting.action.node))
+            if process is not None and process.incarnation in waiting.incarnations:
+                _hand_over(process, replace(waiting.order, until=self._sim.time))
+        return [waiting.when for waiting in withdrawn]
 
     def _listen(self) -> None:
         self._sim.before_start = self._before_start
@@ -93,6 +105,7 @@ class ProgramFaults:
         self._applied.append(Fault(waiting.when, waiting.action))
         if isinstance(waiting.action, Stall):
             duration = waiting.order.duration(self._sim.time)
+            self.stalled_until = max(self.stalled_until, self._sim.time + duration)
             self._sim.struck(Stall(node, duration, line, 1, thread, report.at_store), node)
         else:
             self._sim.struck(Split(node, report.after, line), node)

@@ -57,11 +57,13 @@ class Armed:
         return self._is_surveying or bool(self._countdowns)
 
     def add(self, order: Arm) -> None:
+        """The order replaces an earlier one with its number."""
         if order.number == SURVEY:
             self._is_surveying = True
             self._only_gaps = order.only_gaps
         else:
-            self._countdowns.append(_Countdown(order))
+            others = (each for each in self._countdowns if each.order.number != order.number)
+            self._countdowns = [*others, _Countdown(order)]
         self._update_hook()
 
     def visit(self, place: Place) -> Arm | None:

@@ -21,7 +21,9 @@ from distlab.faults import (
     Pause,
     Plan,
     Redeliver,
+    Stall,
     Survival,
+    Trigger,
 )
 from distlab.grade.lab import Part, Run
 from distlab.grade.runs.perform import as_run, operation_of, set_up
@@ -83,6 +85,8 @@ class Attack(Observer):
         self._latest_fault = 0
         self._enders: dict[int, Callable[[], None]] = {}
         """For each fault that lasts until it is ended: its index in ``_faults``, and the function that ends it."""
+        self._withdrawn: list[Trigger] = []
+        """The triggers of the stalls and splits that no thread has reached. The scenario omits them."""
         self._heal_at: int | None = None
 
     def timeouts(self, least: float, most: float) -> int:
@@ -222,6 +226,11 @@ class Attack(Observer):
             for server in self.servers:
                 self.restart(server)
         self.traps = 0
+        # A replay ends a stall when the plan heals. Here, the thread was held before that time was known.
+        in_programs = self._simulation.injector.in_programs
+        self._withdrawn = in_programs.withdraw()
+        if in_programs.stalled_until > self.now:
+            self.sleep(in_programs.stalled_until - self.now)
         self._heal_at = self._free_moment()
         self._simulation.inject(Plan(heal_at=self._heal_at))
         self.sleep(1)
@@ -242,6 +251,7 @@ class Attack(Observer):
         faults = [
             _ending(fault, heal_at) if number in self._enders else fault
             for number, fault in enumerate(self._faults)
+            if fault.when not in self._withdrawn
         ]
         return replace(self._start, calls=tuple(self._calls), plan=Plan(tuple(faults), heal_at))
 
@@ -257,6 +267,9 @@ class Attack(Observer):
         for place, event in enumerate(events):
             if event.kind == Kind.FAULT and isinstance(event.what, Lasting):
                 events[place] = event._replace(what=final[event.time])
+            elif event.kind == Kind.FAULT and isinstance(event.what, Stall):
+                duration = min(event.what.duration, (scenario.plan.heal_at or 0) - event.time)
+                events[place] = event._replace(what=replace(event.what, duration=duration))
         return as_run(simulation, self._stage, scenario, simulation.probes())
 
 
