@@ -42,6 +42,10 @@ def test_spreading_keeps_every_line_with_its_number(sizes, count, divides_files)
         ("def unique(line, seen=[]): pass", True),
         ("import itertools\nnumbers = itertools.count()", True),
         ("from functools import partial\nmap = partial(map)", True),
+        ("from collections import Counter\nremember = Counter().update", True),
+        ("from queue import Queue\nremember = Queue().put", True),
+        ("from functools import partialmethod\nskip = partialmethod(map, [])", True),
+        ("from os.path import join\nfrom urllib.parse import urlsplit as split", False),
     ],
 )
 def test_a_job_with_variables_keeps_its_small_files_whole(code, expected):
