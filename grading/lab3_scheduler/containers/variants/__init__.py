@@ -50,7 +50,7 @@ class GrantsOnlyWhenAsked(GrantsInItsAnswer):
     def on_node_heartbeat(self, beat: NodeHeartbeat, sender: Address) -> None:
         self.scheduler.allocate = lambda *_: []  # type: ignore[method-assign]
         super().on_node_heartbeat(beat, sender)
-        del self.scheduler.allocate
+        vars(self.scheduler).pop("allocate", None)  # an RM that steps down has a new scheduler
 
 
 @variant()
