@@ -60,7 +60,10 @@ def main() -> int:
     # An outer make passes its own PYTHON in MAKEFLAGS.
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
     slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
-    tests = [["make", "test"], slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
+    options = ["--quiet", "--disable-pip-version-check", "--require-hashes", "--no-deps"]
+    optional = [".venv/bin/python", "-m", "pip", "install", *options, "-r", "requirements-ci.lock"]
+    # `make test` must pass without the optional packages, but the slow tests need mrjob.
+    tests = [["make", "test"], optional, slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
     live = [".venv/bin/pytest", "--quiet", "--timeout=1800", *LIVE_RUNS]
     with tempfile.TemporaryDirectory(prefix="distlab-python-") as copy:
         copy_project(Path(copy))
