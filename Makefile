@@ -71,7 +71,7 @@ drill:  ## find and repair the cause of an outage in a live service  [SEED= MINU
 # END UNRELEASED
 doctor: ## check that this machine is ready  [HOSTS=]
 submit: ## create the file to hand in
-update: ## install a new release and keep your work  [INPUT= EDITED=1]
+update: ## install a new release and keep your work  [INPUT= EDITED=1 REMOTE=]
 
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
 	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(run)
@@ -149,7 +149,9 @@ lock: ## resolve the dependencies and rewrite the lock files
 # END UNRELEASED
 
 # If the project was moved or copied, the scripts in .venv contain the old path, so .venv must be recreated.
-ifneq ($(shell sed -n 2p .venv/stamp 2>/dev/null),$(shell pwd -P))
+# It also needs repair if Python does not find distlab, as happens in iCloud's folders.
+finds_distlab := .venv/bin/python -I -c 'import importlib.util; assert importlib.util.find_spec("distlab")'
+ifneq ($(shell $(finds_distlab) 2>/dev/null && sed -n 2p .venv/stamp 2>/dev/null),$(shell pwd -P))
 .venv/stamp .venv/stamp-docs .venv/stamp-tail .venv/stamp-dev: moved
 moved:
 endif

@@ -69,6 +69,16 @@ IGNORED_PIP_SETTINGS = re.compile(
 )
 """These settings would make pip install outside .venv, or not at all. The lock file's hashes are always checked."""
 
+FORWARDER = """\
+# Written by tools/bootstrap.py, because Python skips distlab.pth.
+import os
+import sys
+
+sys.path.insert(sys.path.index(os.path.dirname(os.path.dirname(__file__))), %s)
+del sys.modules["distlab"]
+import distlab
+"""
+
 ROOT = Path(__file__).resolve().parent.parent
 VENV = ROOT / ".venv"
 PYTHON = VENV / "bin" / "python"
@@ -93,6 +103,7 @@ def main() -> None:
     require_utf8_path()
     make_source_path_ascii()
     if is_current(stamp, lock):
+        make_source_findable()
         stamp.touch()
         return
 
@@ -110,6 +121,7 @@ def main() -> None:
             f"this step failed, for the reason above: {' '.join(failed)}",
             "see to that, then give the same make command again",
         )
+    make_source_findable()
     if name == "stamp-docs" and not (VENV / "stamp-dev").exists():
         drop_unused()
     if sys.dont_write_bytecode:
@@ -139,6 +151,18 @@ def make_source_path_ascii() -> None:
     for file in VENV.glob("lib/python*/site-packages/distlab.pth"):
         if not file.read_bytes().isascii():
             file.write_text(os.path.relpath(ROOT / "src", file.parent) + "\n")
+
+
+def make_source_findable() -> None:
+    """Add a package that forwards to src/, if Python does not read distlab.pth.
+
+    Python skips a .pth file that is flagged as hidden. iCloud flags those in ~/Documents and ~/Desktop, and does so
+    again if the flag is removed.
+    """
+    if not runs("import importlib.util; assert importlib.util.find_spec('distlab')"):
+        for packages in VENV.glob("lib/python*/site-packages"):
+            (packages / "distlab").mkdir(exist_ok=True)
+            (packages / "distlab/__init__.py").write_text(FORWARDER % ascii(str(ROOT / "src")))
 
 
 def stamp_text(lock: Path) -> str:

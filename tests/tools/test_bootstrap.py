@@ -349,6 +349,16 @@ def plan(tree: Path, *words: str, **variables: str) -> str:
     )
 
 
+@pytest.fixture
+def installed(tree: Path) -> None:
+    """Let the tree's interpreter find distlab."""
+    python = tree / ".venv/bin/python"
+    python.unlink()
+    python.write_text(f'#!/bin/sh\nexec "{sys.executable}" "$@"\n')
+    python.chmod(0o755)
+
+
+@pytest.mark.usefixtures("installed")
 def test_make_runs_the_script_only_when_something_is_newer(tree: Path) -> None:
     stamp = write_stamp(tree)
     assert "bootstrap.py" not in plan(tree, "setup")
@@ -356,6 +366,7 @@ def test_make_runs_the_script_only_when_something_is_newer(tree: Path) -> None:
     assert "bootstrap.py" in plan(tree, "setup")
 
 
+@pytest.mark.usefixtures("installed")
 def test_make_sets_a_moved_tree_up_again(tree: Path) -> None:
     write_stamp(tree)
     moved = tree.parent / (tree.name + "-moved")
@@ -369,3 +380,15 @@ def test_clean_removes_a_site_only_if_it_was_built(tree: Path) -> None:
     assert " site " not in plan(tree, "clean")
     (tree / "site/.built").touch()
     assert " site " in plan(tree, "clean")
+
+
+def test_make_repairs_an_environment_whose_path_file_is_skipped(tree: Path) -> None:
+    """Python skips it when iCloud has flagged it as hidden, which is the same as its absence."""
+    shutil.rmtree(tree / ".venv")
+    subprocess.run([sys.executable, "-m", "venv", "--without-pip", tree / ".venv"], check=True)
+    (tree / "src").symlink_to(ROOT / "src")
+    write_stamp(tree)
+    subprocess.run(["make", "setup", f"PYTHON={sys.executable}"], cwd=tree, check=True)
+    code = "import distlab.public as module; print(module.__file__)"
+    found = subprocess.check_output([tree / ".venv/bin/python", "-I", "-c", code], text=True)
+    assert found == f"{tree}/src/distlab/public.py\n"
