@@ -84,6 +84,37 @@ def test_uncommitted_work_stays_uncommitted(clone, upstream, capsys):
     assert "Already up to date with origin/main" in capsys.readouterr().out
 
 
+@pytest.fixture
+def fork(clone, upstream, tmp_path):
+    """The clone follows a repository of its own, and has never fetched the course's remote."""
+    git(tmp_path, "clone --bare clone mine")
+    git(clone, f"remote set-url origin {tmp_path / 'mine'}")
+    git(clone, f"remote add course {upstream}")
+    return clone
+
+
+@pytest.mark.parametrize("branch", ["main", "master"])
+def test_a_remote_that_is_ahead_is_named_and_merged_only_on_request(fork, upstream, capsys, branch):
+    git(upstream, f"branch -M {branch}")
+    assert run(["update"]) == PASSED
+    assert f"course/{branch} has commits that you do not have" in capsys.readouterr().out
+    assert (fork / PATH).read_bytes() == WORK
+    assert run(["update", "--remote=course"]) == PASSED
+    assert (fork / PATH).read_bytes() == improved(WORK)
+    assert git(fork, "rev-parse --abbrev-ref @{upstream}") == "origin/main\n"
+    assert run(["update"]) == PASSED
+    assert "course" not in capsys.readouterr().out
+
+
+def test_a_remote_that_cannot_be_reached_is_named(fork, upstream, capsys):
+    upstream.rename(upstream.with_name("away"))
+    assert run(["update"]) == PASSED
+    assert "course could not be checked" in capsys.readouterr().out
+    assert run(["update", "--remote=course"]) == SETUP
+    assert run(["update", "--remote=upstream"]) == SETUP
+    assert "It has: course, origin" in " ".join(capsys.readouterr().err.split())
+
+
 def test_committed_staged_and_unstaged_work_stay_apart(clone):
     commit(clone, {})
     head = git(clone, "rev-parse HEAD")

@@ -20,6 +20,7 @@ from distlab.course.updates.clone import fetch_upstream, update_clone
 from distlab.course.updates.completeness import defect
 from distlab.course.updates.delivery import Delivery, deliver, read_release
 from distlab.course.updates.handover import LOCK, VARIABLE, MissingDependencies, hand_over
+from distlab.course.updates.other_remotes import news_of_other_remotes
 from distlab.course.updates.repository import Repository
 from distlab.course.updates.stopped_pull import complete_pull
 from distlab.grade.project.commands import is_course_directory
@@ -34,14 +35,19 @@ from distlab.grade.project.layout import has_readable_solutions, root
     help="the folder of the new release; default: a clone's upstream branch, or the installed course",
 )
 @click.option("--edited", is_flag=True, help="accept files that were edited in the new release")
-def update(source: Path | None, edited: bool = False) -> int:
+@click.option("--remote", default="", help="in a fork, the Git remote of the course")
+def update(source: Path | None, edited: bool = False, remote: str = "") -> int:
     """Install a new release and keep your work."""
     if has_readable_solutions(require_project()):
         if source is None and (root() / ".git").exists():
-            return _update_from_upstream(Repository(root()))
+            return _update_from_upstream(Repository(root()), remote)
         raise NotReady(
             "this is the whole project and not a student's release, so it can only be updated from Git: "
             "run `make update` in a clone, without INPUT"
+        )
+    if remote:
+        usage(
+            "REMOTE is for a clone of the whole project: name a release with INPUT=folder instead"
         )
     if source is None and is_course_directory():
         screen = Screen()
@@ -77,7 +83,7 @@ def update(source: Path | None, edited: bool = False) -> int:
     return PASSED
 
 
-def _update_from_upstream(git: Repository) -> int:
+def _update_from_upstream(git: Repository, remote: str) -> int:
     screen = Screen()
     was_stopped = False
     for done in complete_pull(git):
@@ -86,12 +92,23 @@ def _update_from_upstream(git: Repository) -> int:
     if was_stopped:
         screen.say("The conflicts are resolved, and the pull is complete.")
         return PASSED
-    target = os.environ.get(VARIABLE) or fetch_upstream(git)
-    if target is None:
-        screen.say(
-            f"Already up to date with {git.run('rev-parse', '--abbrev-ref', '@{upstream}')}."
-        )
-        return PASSED
+    if commit := os.environ.get(VARIABLE):
+        return _install_commit(screen, git, commit)
+    branch = fetch_upstream(git, remote)
+    commit = git.resolve(f"refs/remotes/{branch}") or git.resolve("@{upstream}")
+    if git.query("merge-base", "HEAD", commit) == commit:
+        screen.say(f"Already up to date with {branch}.")
+    elif code := _install_commit(screen, git, commit):
+        return code
+    if not remote:
+        with screen.working("checking the other remotes"):
+            news = list(news_of_other_remotes(git))
+        for sentence in news:
+            screen.say(sentence, "odd")
+    return PASSED
+
+
+def _install_commit(screen: Screen, git: Repository, target: str) -> int:
     release = git.read(git.entries(target, "src", LOCK))
     if (code := _run_new_code(screen, release, [], target)) is not None:
         return code

@@ -12,31 +12,33 @@ import os
 from distlab.course.errors import NotReady
 from distlab.course.publish.backups import back_up
 from distlab.course.updates.delivery import Delivery
+from distlab.course.updates.other_remotes import fetch_remote
 from distlab.course.updates.repository import GitFailed, Repository
 from distlab.course.updates.tree_merge import TreeMerge, changed_skeletons
 from distlab.grade.limits.signals import uninterrupted
 
 
-def fetch_upstream(git: Repository) -> str | None:
-    """Fetch the upstream branch, and return its commit, or None if the clone already has it. Raises ``NotReady``."""
+def fetch_upstream(git: Repository, remote: str = "") -> str:
+    """Fetch the upstream branch, or else the main branch of ``remote``, and return its name. Raises ``NotReady``."""
     branch = git.run("branch", "--show-current")
     if not branch:
         raise NotReady(
             "nothing was changed, because this clone is not on a branch. Run `git switch main` first, or "
             "`git switch -c NAME` to keep commits that you made here"
         )
+    if remote:
+        return fetch_remote(git, remote)
     if remote := git.query("config", f"branch.{branch}.remote"):
         try:
             git.run("fetch", "--quiet", "--", remote)
         except GitFailed as error:
             raise NotReady(f"nothing was changed, because {error}") from None
-    target = git.resolve("@{upstream}")
-    if not target:
+    if not git.resolve("@{upstream}"):
         raise NotReady(
             f"nothing was changed, because the branch {branch} has no upstream branch. "
             "Set one, for example with `git branch --set-upstream-to origin/main`"
         )
-    return None if git.query("merge-base", "HEAD", target) == target else target
+    return git.run("rev-parse", "--abbrev-ref", "@{upstream}")
 
 
 def update_clone(git: Repository, target: str) -> Delivery:

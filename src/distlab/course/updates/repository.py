@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import io
 import os
+import signal
 import subprocess
 import tempfile
 from collections.abc import Iterator, Mapping
@@ -12,6 +13,8 @@ from pathlib import Path
 from typing import NamedTuple
 
 from distlab.course.errors import NotReady
+
+FETCH_SECONDS = 15
 
 
 class GitFailed(NotReady):
@@ -48,6 +51,25 @@ class Repository:
             return self.run(*arguments)
         except GitFailed:
             return ""
+
+    def fetch_unattended(self, remote: str) -> bool:
+        """Fetch without asking for a password, and return whether that has succeeded in time."""
+        with subprocess.Popen(
+            ["git", "fetch", "--quiet", "--no-tags", "--", remote],
+            cwd=self.folder,
+            env=self._environment | {"GIT_TERMINAL_PROMPT": "0", "GIT_ASKPASS": ""},
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,  # ssh asks only if it has a terminal
+        ) as git:
+            try:
+                return git.wait(FETCH_SECONDS) == 0
+            except subprocess.TimeoutExpired:
+                return False
+            finally:
+                if git.returncode is None:
+                    os.killpg(git.pid, signal.SIGTERM)
 
     def resolve(self, name: str) -> str:
         """Return the hash of a revision, or an empty string if there is none of this name."""
