@@ -194,7 +194,9 @@ class _Monitor:
         process_tree.terminate_descendants(self._group)
         deadline = time.monotonic() + GRACE_SECONDS
         while time.monotonic() < deadline and self._wait(pid):
-            if self._exit_code is not None and set(process_tree.descendants()) <= {self._guard.pid}:
+            if self._exit_code is None:
+                continue
+            if process_tree.survivors(self._group) <= {self._guard.pid}:
                 return
 
     def _wait(self, pid: int) -> bool:

@@ -198,7 +198,7 @@ def _answer_requests(asked: socket.socket, module: ModuleType, children: set[int
         if child == 0:
             try:
                 asked.close()
-                os.setpgid(0, 0)
+                _start_group(0)
                 tie_to_parent(me)
                 module.begin(*descriptors)
             except BaseException:
@@ -206,11 +206,19 @@ def _answer_requests(asked: socket.socket, module: ModuleType, children: set[int
             finally:
                 os._exit(1)
         children.add(child)
-        with contextlib.suppress(ProcessLookupError):  # it may have ended already
-            os.setpgid(child, child)  # both parent and child set the group, to avoid a race
+        _start_group(child)
         for descriptor in descriptors:
             os.close(descriptor)
         asked.sendall(_ANSWER.pack(child))
+
+
+def _start_group(pid: int) -> None:
+    """Both parent and child call this, because each needs the group before it goes on.
+
+    The child may have ended already. On macOS, the loser of the race may be refused although the group exists.
+    """
+    with contextlib.suppress(ProcessLookupError, PermissionError):
+        os.setpgid(pid, pid)
 
 
 def _apply_niceness_to_session() -> None:

@@ -14,8 +14,9 @@ import signal
 import subprocess
 import sys
 import time
-from collections import defaultdict
 from pathlib import Path
+
+from distlab.live.system.process_table import below, has_proc, processes
 
 _PR_SET_CHILD_SUBREAPER = 36
 _prctl = ctypes.CDLL(None).prctl if sys.platform == "linux" else None
@@ -39,16 +40,15 @@ def adopt_orphans() -> None:
 
 
 def descendants() -> list[int]:
-    """Return the running processes below this one, parents first. Without ``/proc``, none are found."""
-    children: dict[int, list[int]] = defaultdict(list)
-    for process in Path("/proc").glob("[0-9]*"):
-        with contextlib.suppress(OSError, IndexError):  # it has just ended
-            parent = (process / "stat").read_bytes().rpartition(b")")[2].split()[1]
-            children[int(parent)].append(int(process.name))
-    found = [os.getpid()]
-    for pid in found:
-        found += children.pop(pid, [])
-    return found[1:]
+    """Return the processes below this one, parents first."""
+    return [process.pid for process in below(os.getpid(), processes())]
+
+
+def survivors(group: int) -> set[int]:
+    """Return the running processes that are in the group or below this one. Only Linux keeps orphans below it."""
+    table = processes()
+    members = [process for process in table if process.group == group]
+    return {each.pid for each in (*members, *below(os.getpid(), table)) if each.state != "Z"}
 
 
 def terminate_descendants(group: int) -> None:
@@ -80,9 +80,12 @@ def kill_descendants() -> None:
 
 
 def memory_of_descendants() -> int:
-    """Return their memory in MiB. Pages that they share count once, and mapped files do not count."""
+    """Return their memory in MiB. Pages that they share count once, and mapped files do not count.
+
+    Without ``/proc``, the result is 0.
+    """
     kibibytes = 0
-    for pid in descendants():
+    for pid in descendants() if has_proc() else ():
         with contextlib.suppress(OSError):
             text = Path(f"/proc/{pid}/smaps_rollup").read_text()
             kibibytes += sum(map(int, re.findall(r"Pss_(?:Anon|Shmem): +(\d+)", text)))
