@@ -2,9 +2,13 @@
 
 from __future__ import annotations
 
+import os
 from codecs import BOM_UTF16_BE, BOM_UTF16_LE
 from collections.abc import Iterable
 from pathlib import Path
+
+STANDARD_LIBRARY = os.__file__.removesuffix("os.py")
+"""How the paths of Python's own modules begin. With Homebrew, ``sysconfig`` names a link to that directory instead."""
 
 _NULL_BYTES = "source code string cannot contain null bytes"
 _ADVICE = "save the file as UTF-8 text"

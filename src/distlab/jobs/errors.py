@@ -11,10 +11,11 @@ import traceback
 from collections.abc import Sequence
 
 from distlab.core.errors import StudentError
+from distlab.core.source import STANDARD_LIBRARY
 
 FULL_DISK = (errno.ENOSPC, errno.EDQUOT)
 _NOT_THE_USERS = ("distlab", "grading")
-LIBRARIES = (sysconfig.get_path("stdlib"), sysconfig.get_path("purelib"), "<")
+LIBRARIES = (STANDARD_LIBRARY, sysconfig.get_path("purelib"), "<")
 _MAX_FRAMES = 8
 _short = reprlib.Repr()
 _short.maxstring = _short.maxother = 200

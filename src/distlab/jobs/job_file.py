@@ -8,7 +8,6 @@ import importlib
 import importlib.util
 import io
 import sys
-import sysconfig
 import tokenize
 from collections.abc import Collection
 from pathlib import Path
@@ -16,6 +15,7 @@ from types import ModuleType
 
 from msgspec import Struct
 
+from distlab.core.source import STANDARD_LIBRARY
 from distlab.jobs.errors import UnusableJob
 
 
@@ -35,7 +35,7 @@ class JobFile(Struct, frozen=True):
             package = name.partition(".")[0]
             is_library = (
                 package == "distlab"
-                or file.is_relative_to(sysconfig.get_path("stdlib"))
+                or file.is_relative_to(STANDARD_LIBRARY)
                 or any(part.endswith("-packages") for part in file.parts)
             )
             if file.suffix == ".py" and not is_library:

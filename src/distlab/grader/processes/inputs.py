@@ -11,7 +11,6 @@ import contextlib
 import functools
 import os
 import sys
-import sysconfig
 from collections.abc import Callable, Iterator, Sequence
 from importlib.abc import MetaPathFinder
 from importlib.machinery import ModuleSpec, PathFinder, SourceFileLoader
@@ -22,6 +21,7 @@ from typing import Any, Literal
 
 from msgspec import Struct
 
+from distlab.core.source import STANDARD_LIBRARY
 from distlab.grade.limits.cpu_limit import processor_time
 from distlab.grade.project.layout import root
 from distlab.grade.solution import Solution
@@ -61,7 +61,6 @@ class InputRecorder(MetaPathFinder):
 
     def __init__(self) -> None:
         self._labs = f"{root() / 'labs'}{os.sep}"
-        self._library = sysconfig.get_path("stdlib")
         self._files: dict[str, str] = {}
         self._kinds: dict[str, str] = {}
         self._listings: dict[str, str] = {}
@@ -142,7 +141,7 @@ class InputRecorder(MetaPathFinder):
                 frame.f_globals.get("__name__") == "gettext"
             ):  # argparse looks for translations of its messages
                 return False
-            if "importlib" in file or not file.startswith(("<", self._library)):
+            if "importlib" in file or not file.startswith(("<", STANDARD_LIBRARY)):
                 return file.startswith(self._labs)
             frame = frame.f_back
         return False
