@@ -10,6 +10,7 @@ from distlab.batch.client import Unavailable
 from distlab.grade.live import NotFit
 from distlab.jobs import JobOptions, JobRequest, UnusableJob
 from tests.jobs.kept_labs import load_reference
+from tests.live.emulated_systems import emulate_windows_drive
 
 load_reference("1")
 SOLUTION = load_reference("3")
@@ -56,6 +57,17 @@ def test_the_spool_of_another_user_is_refused(spool, monkeypatch):
     monkeypatch.setattr(os, "getuid", lambda: spool.stat().st_uid + 1)  # chown would need root
     with pytest.raises(NotFit, match="other users have access"):
         playground(SOLUTION, spool.parent)
+
+
+def test_a_drive_without_permissions_links_to_a_private_spool(tmp_path, monkeypatch):
+    data = tmp_path / "drive"
+    emulate_windows_drive(monkeypatch, data, tmp_path / "home")
+    about = playground(load_reference("3"), tmp_path, data).about
+    (spool,) = (tmp_path / "home/distlab").iterdir()
+    assert f"jobs and logs are in {spool}" in "".join(about)
+    spool.rmdir()
+    with pytest.raises(NotFit, match=f"cannot be kept in {spool}"):
+        playground(SOLUTION, tmp_path, data)
 
 
 def test_a_damaged_submission_prevents_the_start(spool):

@@ -18,7 +18,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import NotFit
 from distlab.grade.playground import Playground
 from distlab.grade.solution import Solution, unwritten, withholding
-from distlab.live import Copies, Pacing
+from distlab.live import Copies, Pacing, make_private_folder
 from grading.lab3_scheduler import LAB
 from grading.lab3_scheduler.playground.dispatcher import Dispatcher
 from grading.lab3_scheduler.playground.extension import MANAGER, NODE_LEASE
@@ -50,6 +50,8 @@ def playground(
     ]
     if not data:
         about.append("jobs and logs are forgotten at the next start, unless you add DATA=directory")
+    elif spool.is_symlink():
+        about.append(f"that drive has no private files, so jobs and logs are in {spool.resolve()}")
     if "E1" not in parts:
         about.append("without 3E1, the death of the resource manager restarts all running tasks")
     cluster = _cluster(settings, parts, str(spool))
@@ -90,9 +92,14 @@ def _policy(parts: list[str]) -> str:
 
 def _prepare_spool(spool: Path, settings: Settings) -> None:
     """Create or check the directory. Write access to it allows running commands, and it holds users' environments."""
-    spool.mkdir(mode=0o700, exist_ok=True)
-    found = spool.lstat()
-    if found.st_uid != os.getuid() or found.st_mode & 0o077:
+    try:
+        is_private = make_private_folder(spool)
+    except OSError as error:
+        raise NotFit(
+            f"the jobs cannot be kept in {spool.resolve()} ({error.strerror}). "
+            "Restore that directory, or use DATA=directory elsewhere"
+        ) from None
+    if not is_private:
         raise NotFit(
             f"other users have access to {spool}, so its jobs may not be yours. "
             "Check them and run chmod 700 on that directory, or use DATA=directory elsewhere"

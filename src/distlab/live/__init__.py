@@ -34,6 +34,7 @@ if TYPE_CHECKING:
     from distlab.live.system.file_locks import lockable_folder
     from distlab.live.system.machine import usable_cores
     from distlab.live.system.parent_death import tie_to_parent
+    from distlab.live.system.private_folders import make_private_folder
     from distlab.live.system.rlimits import allow_many_files
     from distlab.live.wire.child_protocol import Pacing
 
@@ -60,6 +61,7 @@ __all__ = [
     "inventory_of",
     "lockable_folder",
     "mailbox_of",
+    "make_private_folder",
     "sync_path",
     "tie_to_parent",
     "unsupported",
@@ -85,6 +87,7 @@ _HOMES = {
     "allow_many_files": "system.rlimits",
     "mailbox_of": "process.mailbox",
     "lockable_folder": "system.file_locks",
+    "make_private_folder": "system.private_folders",
     "tie_to_parent": "system.parent_death",
     "usable_cores": "system.machine",
     "Pacing": "wire.child_protocol",

@@ -16,6 +16,7 @@ from distlab.grade.lab import Lab
 from distlab.grade.project.layout import root
 from distlab.live.system.file_locks import exclusive
 from distlab.live.system.forkserver import fork_server
+from distlab.live.system.private_folders import keeps_permissions, stand_in_for
 from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
 
 
@@ -33,7 +34,7 @@ def locked_folder(folder: Path, name: str) -> Iterator[Path]:
     """Yield the folder for the run's files, locked against other runs.
 
     The previous run's files are deleted when this run starts (:func:`forget_earlier`), and restored if it never
-    starts.
+    starts. They may hold the user's data, so the result is a link if the project's drive cannot keep them private.
     """
     folder.mkdir(parents=True, exist_ok=True)
     lock = folder / f"{name}.lock"
@@ -45,21 +46,36 @@ def locked_folder(folder: Path, name: str) -> Iterator[Path]:
                 f"{name} is running live in this folder already: one at a time. "
                 f"If it is not, delete {os.path.relpath(lock)}"
             ) from None
-        place, earlier = folder / name, _earlier(folder / name)
+        if keeps_permissions(folder):
+            if (folder / name).is_symlink():  # the project has moved from such a drive
+                (folder / name).unlink()
+        else:
+            with contextlib.suppress(OSError):  # a system that needs privacy checks for it
+                _link_to_stand_in(folder / name)
+        place, earlier = (folder / name).resolve(), _earlier(folder / name)
         if place.exists():
             forget_earlier(place)
             place.rename(earlier)
         place.mkdir()
         try:
-            yield place
+            yield folder / name
         finally:
             if earlier.exists():
                 shutil.rmtree(place)
                 earlier.rename(place)
 
 
+def _link_to_stand_in(place: Path) -> None:
+    target = stand_in_for(place.parent) / place.name
+    if place.is_symlink():  # the project may have moved
+        place.unlink()
+    elif place.exists():
+        shutil.rmtree(place)
+    place.symlink_to(target)
+
+
 def _earlier(place: Path) -> Path:
-    return place.with_name(f"{place.name}.earlier")
+    return place.resolve().with_name(f"{place.name}.earlier")
 
 
 def forget_earlier(place: Path) -> None:
