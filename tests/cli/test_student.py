@@ -80,7 +80,7 @@ def named_on(pages: dict[str, bytes]) -> dict[str, str]:
             text = content.decode()
             typed = [line for _, block in FENCE.findall(text) for line in block.splitlines()]
             for line in [*typed, *re.findall(r"`([^`\n]+)`", FENCE.sub("", text))]:
-                if command := COMMAND.fullmatch(line.partition("  #")[0].strip()):
+                if command := COMMAND.fullmatch(line.strip()):
                     found.setdefault(command[1], path)
     return found
 

@@ -51,10 +51,12 @@ _README = b"""# Your distlab course
 Write your code in `labs/`. The graders are in `grading/`, and the handouts are in [`docs/labs/`](docs/labs/index.md).
 
 ```sh
-distlab docs            # serves the handouts at http://127.0.0.1:8000
-distlab grade --lab 0   # grades the first lab
-distlab update          # after you upgrade distlab: updates this directory and keeps your work
+distlab docs
+distlab grade --lab 0
 ```
+
+The first command serves the handouts at <http://127.0.0.1:8000>, and the second grades the first lab.
+After you upgrade distlab, `distlab update` updates this directory and keeps your work.
 
 Begin with [Start here](docs/start.md). `distlab --help` lists all commands.
 """
