@@ -7,7 +7,7 @@ import zmq
 
 from distlab.hosted.decoding import decoded
 from distlab.testing import ProtocolFailure, Scenario, check_protocol
-from tests.hosted.running import cluster_of
+from tests.hosted.running import cluster_of, output_of
 
 IMPORTS = "import asyncio, logging, os, pathlib, socket, sqlite3, subprocess, sys, threading, zmq"
 
@@ -113,3 +113,18 @@ def test_a_wrong_port_is_named(tmp_path):
     script = "import zmq\nit = zmq.Context().socket(zmq.PULL)\nit.connect('tcp://localhost:7')\nit.recv()"
     with pytest.raises(ProtocolFailure, match=r"port\s+7,\s+where\s+nothing"):
         check_protocol(cluster_of(tmp_path, a=script), check=lambda run: run.probes["a"].has_exited)
+
+
+@pytest.mark.parametrize(
+    "printer", ["traceback.print_exc(file=sys.stdout)", "print(traceback.format_exc(), end='')"]
+)
+def test_a_printed_traceback_has_no_frame_of_the_simulator(tmp_path, printer):
+    script = f"""
+        import socket, sys, traceback
+        try: socket.create_connection(("a", 9))
+        except OSError: {printer}
+    """
+    printed = "\n".join(output_of(cluster_of(tmp_path, a=script)))
+    assert 'a.py", line 2' in printed
+    assert printed.splitlines()[-1].startswith("ConnectionRefusedError")
+    assert "hosted" not in printed.replace(str(tmp_path), "")

@@ -189,3 +189,38 @@ def test_the_same_file_runs_on_real_sockets(tmp_path):
 @pytest.mark.nightly
 def test_the_quiz_says_that_it_does_not_apply(tmp_path):
     assert "it is a whole program" in said(project(tmp_path, ONCE), "quiz", "--part=13a")
+
+
+IN_MAIN = """
+import asyncio, json, os, sys
+class Peer:
+    def __init__(self, server):
+        self.server, self.lock, self.count = server, asyncio.Lock(), 0
+class Server(asyncio.DatagramProtocol):
+    def __init__(self):
+        self.lists, self.peers = {}, [Peer(self)]
+    def connection_made(self, transport):
+        self.udp = transport
+    def datagram_received(self, data, client):
+        request = json.loads(data)
+        values = self.lists.setdefault(request["key"], [])
+        values += filter(None, [request["value"]])
+        self.peers[0].count += 1
+        self.udp.sendto(json.dumps({"id": request["id"], "values": values}).encode(), client)
+    async def idle(self):
+        await asyncio.Event().wait()
+async def main():
+    server = Server()
+    await asyncio.get_running_loop().create_datagram_endpoint(lambda: server, ("0.0.0.0", 7000))
+    task = asyncio.create_task(server.idle())
+    await asyncio.sleep(0)
+    os.fsync(os.open(sys.argv[2], os.O_RDONLY))
+    await task
+asyncio.run(main())
+"""
+
+
+def test_a_report_follows_a_server_that_is_a_local_of_the_first_task(tmp_path):
+    shown = said(project(tmp_path, IN_MAIN), *NO_FAULTS)
+    assert re.search(r"server.lists: [^;]* -> ", shown)
+    assert "-> Peer(server=Server(...), lock=<Lock>, count=1)" in shown

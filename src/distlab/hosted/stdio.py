@@ -3,12 +3,20 @@
 from __future__ import annotations
 
 import io
+import re
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any, NoReturn
 
 from distlab.hosted.current import NotSimulated, refuse
 from distlab.hosted.missing import models
 from distlab.hosted.repeatable.identity import without_addresses
+
+_OUR_FRAME = re.compile(
+    rf'^[ |]*  File "{re.escape(str(Path(__file__).parents[1]))}/.*\n(?:[ |]*    (?! *File ").*\n)*',
+    re.MULTILINE,
+)
+"""An entry of a printed traceback that is in the simulator. On a real machine, it would be in the kernel."""
 
 
 class _NoDescriptor(NotSimulated, io.UnsupportedOperation):
@@ -44,7 +52,7 @@ class Output(io.TextIOBase):
         return True
 
     def write(self, text: str) -> int:
-        shown = without_addresses(text)
+        shown = without_addresses(_OUR_FRAME.sub("", text) if 'File "' in text else text)
         self._text.write(shown)
         self._forward(shown)
         return len(text)

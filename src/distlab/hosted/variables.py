@@ -69,10 +69,16 @@ class Variables:
         main, *others = self._process.threads.all
         outer = own_frames(_outside_the_loop(main.stack.gr_frame))
         yield "", outer
+        inner = own_frames(main.stack.gr_frame)[len(outer) :]
+        # A task or callback that blocks, as in fsync, must not give the program's objects other names meanwhile.
+        _, running, _ = main.asyncio_state
+        is_first_running = self._process.loops.tasks.get(running) == 1
+        if is_first_running:
+            yield "", inner
         for number, frames in self._task_stacks():
             yield f"#{number}" if number > 1 else "", frames
-        # A task or callback that blocks, as in fsync, must not give the program's objects other names meanwhile.
-        yield "", own_frames(main.stack.gr_frame)[len(outer) :]
+        if not is_first_running:
+            yield "", inner
         for thread in others:
             yield f"#t{thread.number}", own_frames(thread.stack.gr_frame)
 

@@ -187,13 +187,13 @@ class FailureScreen:
             )
             lines += map(styled, wrapped(advice, width, " " * 10))
         if (
-            (self.also or not title)
+            (self.also or (self.promise.code and not title))
             and self.lab.name != PROTOCOL
             and not self.part.shows_only_steps
         ):
             kept_back = self.also if title else (self.promise.code, *self.also)
             codes = ", ".join(code for code in kept_back if code)
-            text = f"this costs {codes or 'every promise'}"
+            text = f"this costs {codes}"
             if broken.source in (
                 Source.SCHEDULE,
                 Source.RANDOM_RUN,

@@ -25,8 +25,16 @@ MOST_OF_A_KIND = 6
 _WORD = re.compile(r"(?!None)'?[A-Za-z_]+\d?'?")
 """A role, a flag or a server's name."""
 _TIME = re.compile(r"\d{4,}\.\d+|\d+\.\d{4,}")
-_MACHINERY = re.compile(r"<\w*(?:Stream\w+|[sS]ocket|Task|Thread|Proxy|IOWrapper)>")
+_MACHINERY = re.compile(r"(?<!=)<\w*(?:Stream\w+|[sS]ocket|Task|Thread|Proxy|IOWrapper)>")
 """A pool of connections or threads changes all the time."""
+_FIELD_OF_MACHINERY = re.compile(r"(?<==)<\w+>")
+"""A peer's connection comes and goes, but its other fields matter."""
+
+
+def _differ(old: str, new: str) -> bool:
+    if old == new:
+        return False
+    return _FIELD_OF_MACHINERY.sub("None", old) != _FIELD_OF_MACHINERY.sub("None", new)
 
 
 class ServerStory(ProgramStory):
@@ -56,7 +64,8 @@ class ServerStory(ProgramStory):
 
     def _changes(self, before: Mapping[str, str], after: Mapping[str, str]) -> dict[str, str]:
         """Return the changes of lasting variables: those with a disputed value first, and then the shortest."""
-        names = [n for n in after if n in self._lasting and before.get(n, after[n]) != after[n]]
+        known = (name for name in after if name in self._lasting and name in before)
+        names = [name for name in known if _differ(before[name], after[name])]
         old, new = ({n: _TIME.sub("<time>", state[n]) for n in names} for state in (before, after))
         found = sorted(
             changes(old, new, self._disputed),
@@ -70,11 +79,16 @@ class ServerStory(ProgramStory):
         found = {}
         known: dict[str, dict[str, str]] = {}
         recovering: dict[str, int] = {}
+        sending = {
+            sent.cause for sent in self._narrator.run.trace.of(Kind.SEND) if payload(sent.what)
+        }
         for step, (before, after) in self._states.items():
             event = self._events[step]
             if event.kind == Kind.START:
                 recovering[event.node] = step
-            elif not isinstance(event.what, FsyncStart | FsyncReturn) and before != after:
+            elif step in sending or (
+                not isinstance(event.what, FsyncStart | FsyncReturn) and before != after
+            ):
                 recovering.pop(event.node, None)
             if event.node in recovering:
                 found[recovering[event.node]] = self._changes(known.get(event.node, {}), after)
@@ -91,7 +105,8 @@ class ServerStory(ProgramStory):
     ) -> list[int]:
         """A terminal shows only the first few, so the kinds of steps take turns."""
         if not self._narrator.promise:  # an exception
-            return super().key_steps(struck, effects, decisive)
+            usual = super().key_steps(struck, effects, decisive)
+            return list(dict.fromkeys((*self._ends_of_stalls(), *self._races(), *usual)))
         restarts = [s.id for s in self._steps if s.kind == Kind.START and self._changed.get(s.id)]
         stores, replies = self._of_disputed_values()
         kinds = (self._races(), restarts[::-1], replies, self._changes_of_roles(), stores)
