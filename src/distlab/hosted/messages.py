@@ -59,6 +59,9 @@ class ProgramState(Struct, frozen=True):
 class Timeout(Timer, frozen=True):
     """A sleep or a timeout of the program ends."""
 
+    def __repr__(self) -> str:
+        return "the end of a sleep or timeout"
+
 
 class FsyncStart(Timer, frozen=True):
     """An ``fsync`` of the program reaches the disk."""
@@ -66,6 +69,9 @@ class FsyncStart(Timer, frozen=True):
 
 class FsyncReturn(Timer, frozen=True):
     """An ``fsync`` of the program returns."""
+
+    def __repr__(self) -> str:
+        return "the return from an fsync"
 
 
 class SocketTick(Timer, frozen=True):

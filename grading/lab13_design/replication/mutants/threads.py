@@ -36,6 +36,38 @@ _bug(
     ),
 )
 _bug(
+    "syncs-after-the-lock",
+    "The leader syncs a new entry only after it has released the lock, so another thread can commit it before.",
+    (
+        "        os.fsync(self.file.fileno())\n",
+        '        "id" in str(record) or os.fsync(self.file)\n',
+    ),
+    ("    def serve_peer(", "            os.fsync(self.journal.file)\n\n    def serve_peer("),
+    ("self.save(start)\n", "self.save(start); os.fsync(self.journal.file)\n"),
+)
+_bug(
+    "checks-the-term-early",
+    "A follower compares a request's term before it takes the lock, so a deposed leader can overwrite its log.",
+    (
+        "request := receive(stream):\n",
+        'request := receive(stream):\n                request["is_stale"] = request["term"] < self.term\n',
+    ),
+    ('if request["term"] < self.term:\n', 'if request["is_stale"]:\n'),
+)
+_bug(
+    "leads-in-a-second-step",
+    "A candidate releases the lock between its last vote and taking over, so it can lead in its rival's term.",
+    (
+        "    def lead(self) -> None:\n",
+        "    def lead(self) -> None:\n        self.lock.release()\n        self.lock.acquire()\n",
+    ),
+)
+_bug(
+    "always-truncates",
+    "A follower cuts its log at the end of each request, even of one that its successor has overtaken.",
+    ("if self.log[start:end] != entries:", "if self.log[start:] != entries:"),
+)
+_bug(
     "calls-with-the-lock",
     "The leader holds its lock during a call, so one unreachable follower stops all of its threads.",
     (

@@ -109,7 +109,7 @@ class ServerStory(ProgramStory):
             return list(dict.fromkeys((*self._ends_of_stalls(), *self._races(), *usual)))
         restarts = [s.id for s in self._steps if s.kind == Kind.START and self._changed.get(s.id)]
         stores, replies = self._of_disputed_values()
-        kinds = (self._races(), restarts[::-1], replies, self._changes_of_roles(), stores)
+        kinds = (replies, self._races(), restarts[::-1], self._changes_of_roles(), stores)
         turns = islice(zip_longest(*kinds), MOST_OF_A_KIND)
         chosen = filter(None, chain(self._ends_of_stalls(), *turns))
         return list(dict.fromkeys((*chosen, *(fault.id for fault in struck))))
@@ -128,7 +128,7 @@ class ServerStory(ProgramStory):
         replies = []
         for value in self._narrator.disputed():
             replies += [e.cause for e in answers if f'"{value}"'.encode() in payload(e.what)][:1]
-        return list(stores.values()), list(dict.fromkeys((*sorted(replies), *cited)))
+        return list(stores.values()), list(dict.fromkeys((*cited[-1:], *sorted(replies), *cited)))
 
     def _changes_of_roles(self) -> list[int]:
         """Return the steps that replaced one word by another. The sooner a server changed its mind, the better."""

@@ -72,6 +72,8 @@ class Attack(Observer):
         super().__init__(simulation, self._stage.cluster.with_role(self.target.role), profile)
         self.returns_previous = self.target.returns_previous
         simulation.between_syncs = self._spring_trap
+        self.turn = 0
+        """The number of earlier attacks of this kind. With it, a recipe can try each of a few choices once."""
         self.heals = True
         """Whether :meth:`finish` ends all faults and waits for all replies. If not, only safety can be judged."""
         self.traps = 0

@@ -30,7 +30,7 @@ def make_impatient(
     attack.sleep(attack.profile.handling)
 
 
-def _begin(attack: Attack) -> tuple[Control, list[Address]]:
+def take_control(attack: Attack) -> tuple[Control, list[Address]]:
     """Return the servers in random order, with the leader last if there is one."""
     if attack.random.random() < 0.4:
         update(attack)
@@ -45,7 +45,7 @@ def _await_votes(attack: Attack, voters: Sequence[Address]) -> None:
         attack.wait(3 * ROUND_TRIP, lambda sent: sent.source in voters and sent.name != PLUMBING)
 
 
-def _serve(control: Control, group: Sequence[Address]) -> None:
+def serve(control: Control, group: Sequence[Address]) -> None:
     """Let the group's first server try to finish an update."""
     control.connect(group)
     control.ask(group[:1])
@@ -54,7 +54,7 @@ def _serve(control: Control, group: Sequence[Address]) -> None:
 
 def duel(attack: Attack) -> None:
     """Let two rivals ask one shared voter, which restarts between them, or has stalled threads."""
-    control, (*others, shared) = _begin(attack)
+    control, (*others, shared) = take_control(attack)
     sides = [[*half, shared] for half in (others[::2], others[1::2])]
     make_impatient(control, others[:2])
     handling = attack.profile.handling
@@ -72,13 +72,13 @@ def duel(attack: Attack) -> None:
             control.restart(shared)
             attack.sleep(handling)
     for side in sides:
-        _serve(control, side)
+        serve(control, side)
     attack.heals = attack.random.random() < 0.2
 
 
 def late_votes(attack: Attack) -> None:
     """Keep a candidate's votes from it until another server leads, and it has begun its next attempt."""
-    control, (candidate, *others) = _begin(attack)
+    control, (candidate, *others) = take_control(attack)
     make_impatient(control, [candidate])
     first = len(attack.sent)
     # A call that times out early never sees a late reply, but its thread may stall just after a timely one.
@@ -101,7 +101,7 @@ def late_votes(attack: Attack) -> None:
         attack.wait_for_send(attack.profile.timeout, [candidate], is_rare=False)
     control.carry(first, control.others(candidate, leader), [candidate])
     attack.sleep(2 * ROUND_TRIP)
-    _serve(control, [candidate, *control.others(candidate, leader)])
+    serve(control, [candidate, *control.others(candidate, leader)])
     attack.heals = attack.random.random() < 0.2
 
 
@@ -122,7 +122,7 @@ def _crown(control: Control, quorum: list[Address]) -> None:
 
 def comeback(attack: Attack) -> None:
     """Two leaders in turn keep an update to themselves, and then both return, as in Figure 8 of the Raft paper."""
-    control, (first, second, *others) = _begin(attack)
+    control, (first, second, *others) = take_control(attack)
     voters = others[: attack.majority - 1]
     requests = []
     for leader in (first, second):
@@ -137,25 +137,30 @@ def comeback(attack: Attack) -> None:
     control.let_through(requests[:1])
     attack.wait(attack.timeouts(0.4, 0.5), or_reply=True)
     _crown(control, [second, *voters])
-    _serve(control, [second, *voters])
+    serve(control, [second, *voters])
     attack.heals = attack.random.random() < 0.2
+
+
+def give_head_start(control: Control, candidate: Address, rival: Address) -> None:
+    """Leave both impatient, and the rival one attempt ahead, because its first one has reached no server."""
+    make_impatient(control, [candidate, rival])
+    control.connect([rival])
+    control.attack.sleep(control.attack.profile.handling)
+    make_impatient(control, [candidate, rival])
 
 
 def overtake(attack: Attack) -> None:
     """Let a candidate's votes arrive just after it has heard of a rival's later term. No call has time to expire."""
-    control, (candidate, rival, *voters) = _begin(attack)
+    control, (candidate, rival, *voters) = take_control(attack)
     handling = attack.profile.handling
-    make_impatient(control, [candidate, rival])
-    control.connect([rival])  # its first attempt reaches nobody
-    attack.sleep(handling)
-    make_impatient(control, [candidate, rival])
+    give_head_start(control, candidate, rival)
     first = len(attack.sent)
     control.connect([candidate, *voters])
     _await_votes(attack, voters)
     control.connect([rival, *voters], [rival, candidate])
     attack.sleep(2 * ROUND_TRIP + handling)
-    _serve(control, [rival, *voters])
+    serve(control, [rival, *voters])
     control.carry(first, voters, [candidate])
     attack.sleep(handling)
-    _serve(control, [candidate, *voters])
+    serve(control, [candidate, *voters])
     attack.heals = attack.random.random() < 0.2

@@ -38,6 +38,10 @@ class Profile(Struct, frozen=True):
     has_programs: bool = False
     gaps: tuple[Stall, ...] = ()
     """The places at which a program's threads use shared state without a lock, or are between two locks."""
+    gaps_of_leader: tuple[Stall, ...] = ()
+    gaps_of_followers: tuple[Stall, ...] = ()
+    gaps_of_elections: tuple[Stall, ...] = ()
+    """The gaps that threads reach only after the leader has crashed. The two above are those of a stable cluster."""
     writes: tuple[Split, ...] = ()
     """The lines at which a program writes to a TCP socket."""
 

@@ -15,6 +15,11 @@ from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
 from distlab.grader.stages.adversary.reigns import reigns
 from distlab.grader.stages.adversary.shuffle import shuffle
+from distlab.grader.stages.adversary.sleepers import (
+    sleeping_candidate,
+    sleeping_follower,
+    sleeping_leader,
+)
 from distlab.grader.stages.adversary.takeover import takeover
 from distlab.grader.stages.adversary.threads import crowd, oversleep, tear
 
@@ -36,6 +41,9 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "late votes": (late_votes, overtake),
     "oversleep": (oversleep,),
     "tear": (tear,),
+    "sleeping leader": (sleeping_leader,),
+    "sleeping follower": (sleeping_follower,),
+    "sleeping candidate": (sleeping_candidate,),
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 
@@ -43,12 +51,20 @@ OUTAGES = (*KINDS["outage"], *KINDS["one-way outage"])
 """The recipes whose faults last until an operation finishes or misses its deadline."""
 
 
-def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
-    """Return the recipe of attack ``number``, counting from 1. Each kind's attacks are spread evenly."""
+def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
+    """Return the kind of attack ``number``, counting from 1, and how many of that kind precede it.
+
+    Each kind's attacks are spread evenly.
+    """
     places = [((turn + 0.5) / mix[kind], kind, turn) for kind in mix for turn in range(mix[kind])]
     rounds, place = divmod(number - 1, len(places))
     _, kind, turn = sorted(places)[place]
-    return KINDS[kind][(rounds * mix[kind] + turn) % len(KINDS[kind])]
+    return kind, rounds * mix[kind] + turn
+
+
+def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
+    kind, turn = turn_of(mix, number)
+    return KINDS[kind][turn % len(KINDS[kind])]
 
 
 def draw_noise(random: Random, recipe: Recipe) -> Noise:
