@@ -57,7 +57,7 @@ replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=de
 play:   ## steer a simulated cluster in your browser  [LAB= PART= SOLUTION= ID= SCENE= LINK= TEST= CALL= PORT=]
 show:   ## draw a counterexample as an HTML page  [ID= BESIDE=reference]
 trace:  ## export a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl]
-hint:   ## show the next hint, or a function's next step  [LAB= PART= FUNCTION=]
+hint:   ## show the next hint for a part or a function  [LAB= PART= FUNCTION=]
 warmup: ## predict what happens next in recorded runs  [LAB=]
 quiz:   ## write questions about your own code, or sheets for a class  [PART=2d1 SEED= SUBMISSIONS= SECRET= OUT=]
 own:    ## see which known bugs your own test catches  [LAB=]

@@ -109,14 +109,16 @@ from distlab.live.hosts.host import HostError
 )
 @click.option("--crash", is_flag=True, help="kill the job's processes while it runs")
 @click.option("--follow", is_flag=True, help="let the job wait for new lines until Ctrl-C (lab 5)")
-@click.option("--args", default="", help="the arguments of an mrjob program or an App (lab 1)")
-@click.option("--maps", type=click.IntRange(1, 64), help="the map tasks for a small input (lab 1)")
-@click.option("--reduces", type=click.IntRange(1), help="the job's reduce tasks (lab 1)")
+@click.option("--args", default="", help="the arguments of an mrjob program or an App (MapReduce)")
+@click.option(
+    "--maps", type=click.IntRange(1, 64), help="the map tasks for a small input (MapReduce)"
+)
+@click.option("--reduces", type=click.IntRange(1), help="the job's reduce tasks (MapReduce)")
 @click.option(
     "--skip",
     type=click.IntRange(0, 100_000),
     default=0,
-    help="skip up to this many bad records (lab 1)",
+    help="skip up to this many bad records (MapReduce)",
 )
 @click.option("--check", is_flag=True, help="compare the job's output with a sequential run")
 @click.option("--queue", default="", help="the job's queue in the running cluster (lab 3)")
