@@ -29,6 +29,7 @@ def test_the_script_and_its_bugs_wait_for_13a_and_for_raft(published, open_part,
     found = PACK in packs, "threads.py" in bugs, bool(edition.readable_scripts([LAB]))
     assert found == (is_included,) * 3
     assert ("paxos.py" in bugs) == (published == "13A")
+    assert ("13A" in edition._withheld_bugs) == (published != "13A")
 
 
 def test_the_leak_check_recognizes_the_script():

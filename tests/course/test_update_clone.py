@@ -1,6 +1,7 @@
 """``distlab update`` brings a Git clone up to its upstream branch, and keeps the student's work."""
 
 import os
+import re
 import subprocess
 
 import pytest
@@ -104,6 +105,16 @@ def test_a_remote_that_is_ahead_is_named_and_merged_only_on_request(fork, upstre
     assert git(fork, "rev-parse --abbrev-ref @{upstream}") == "origin/main\n"
     assert run(["update"]) == PASSED
     assert "course" not in capsys.readouterr().out
+
+
+def test_the_advice_after_a_conflict_with_another_remote_leads_to_the_update(fork, capsys):
+    commit(fork, {"page": b"a\nb\nmine\n"})
+    assert run(["update", "--remote=course"]) == SETUP
+    git(fork, re.search("`git (.*?)`", " ".join(capsys.readouterr().err.split()))[1], check=False)
+    git(fork, "add page")
+    assert run(["update"]) == PASSED
+    assert (fork / PATH).read_bytes() == improved(WORK)
+    git(fork, "merge-base --is-ancestor course/main HEAD")
 
 
 def test_a_remote_that_cannot_be_reached_is_named(fork, upstream, capsys):

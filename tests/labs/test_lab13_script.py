@@ -61,6 +61,8 @@ def kept(folder, *options):
         ("\ufeffimport os, sys as system\r\ndef broken(:", "", True),
         ('"""It does not\nimport distlab"""\nimport sys  # nor: import labs', "", True),
         ("import helper", "import kv, socket", True),
+        ("import importlib.util", "", True),
+        ("import importlib\ncore = importlib.import_module('distlab.core')", "", False),
         ("", "", False),
         ("from __future__ import annotations", "", False),
         ("import sys, distlab.core as core", "", False),
@@ -159,6 +161,16 @@ lists = {{}}
 """
     shown = said(project(tmp_path, ONCE.replace("lists = {}\n", chatter)), *NO_FAULTS, code=code)
     assert ("of them like 'body'" in shown) == bool(code)
+
+
+@pytest.mark.nightly
+def test_a_students_own_test_is_scored_without_the_bugs_of_the_script(tmp_path):
+    project_with(tmp_path, [])
+    (tmp_path / "labs/lab13_design/test_mine.py").write_text(
+        "from distlab.testing import Scenario, simulate\ndef test_idle(): simulate('13A', Scenario())"
+    )
+    shown = run_distlab(tmp_path, "own", "--lab=13").stdout
+    assert "of 17 known bugs" in shown
 
 
 def test_a_node_can_replay_the_run_of_a_script():

@@ -1,7 +1,9 @@
 """A live run's files stay private on a drive without permissions."""
 
+import click
 import pytest
 
+from distlab.cli.clusters.data_directory import locked_data
 from distlab.cli.clusters.preparation import forget_earlier, locked_folder
 from distlab.live import make_private_folder
 from tests.live.emulated_systems import emulate_windows_drive
@@ -33,10 +35,19 @@ def test_a_run_keeps_its_usual_paths_and_replaces_the_earlier_run(drive, tmp_pat
 
 
 def test_a_run_that_never_starts_restores_the_earlier_files(drive):
+    (drive / "live/lab").mkdir(parents=True)
+    (drive / "live/lab/log").write_text("first")
+    for _ in range(2):
+        with locked_folder(drive / "live", "lab"):
+            pass
+        assert (drive / "live/lab/log").read_text() == "first"
+
+
+def test_data_is_refused_in_the_directory_of_a_run(drive):
     run(drive / "live", "first")
-    with locked_folder(drive / "live", "lab"):
+    data = locked_data(drive / "live/lab/mine", "other", "own", drive / "live")
+    with pytest.raises(click.UsageError, match="live runs replace"), data:
         pass
-    assert (drive / "live/lab/log").read_text() == "first"
 
 
 @pytest.mark.parametrize("place", ["drive/moved", "elsewhere"])

@@ -560,6 +560,15 @@ class Lab(Struct, frozen=True, kw_only=True):
         """The part's name in reports, such as ``2D1``. The tutorial has no number."""
         return part.code if self.name == TUTORIAL else f"{self.number}{part.code}"
 
+    def mutants_of_reference(self) -> list[Mutant]:
+        """Return the mutants, other than those of a script that a part accepts in place of its nodes."""
+        with_script = {part.code for part in self.parts if part.accepts_script}
+        return [
+            mutant
+            for mutant in self.mutants()
+            if mutant.part not in with_script or not is_our_script(f"mutant:{mutant.name}")
+        ]
+
     def part(self, code: str) -> Part:
         """Return the part with this code, or raise ``KeyError``."""
         return {part.code: part for part in self.parts}[code.upper()]

@@ -67,11 +67,13 @@ def locked_folder(folder: Path, name: str) -> Iterator[Path]:
 
 def _link_to_stand_in(place: Path) -> None:
     target = stand_in_for(place.parent) / place.name
-    if place.is_symlink():  # the project may have moved
-        place.unlink()
-    elif place.exists():
-        shutil.rmtree(place)
-    place.symlink_to(target)
+    link = place.with_name(f"{place.name}.link")
+    link.unlink(missing_ok=True)
+    link.symlink_to(target)  # first, because some drives have no links either
+    if place.is_dir() and not place.is_symlink():
+        shutil.rmtree(target, ignore_errors=True)
+        shutil.move(place, target)
+    link.replace(place)
 
 
 def _earlier(place: Path) -> Path:

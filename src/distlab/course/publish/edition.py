@@ -214,6 +214,8 @@ class Edition:
         texts = {file: file.read_text() for file in files}
         parts = {file: set(_PART_OF_BUG.findall(text)) for file, text in texts.items()}
         imports = {file: _imported_names(text) for file, text in texts.items()}
+        has_script = any(part.accepts_script for part in lab.parts)
+        of_script = {file for file in files if has_script and f'"{SCRIPT}-' in texts[file]}
         cut = {
             f"{lab.package}.{file.stem}": latest(
                 held.withheld.get(block.part) for block in blocks(file.read_text())
@@ -224,7 +226,7 @@ class Edition:
             file: latest(
                 [
                     *(held.of_reference(lab.part(code)) for code in parts[file]),
-                    held.of_script() if f'"{SCRIPT}-' in text else None,
+                    held.of_script() if file in of_script else None,
                     *map(cut.get, imports[file]),
                     *map(self.withheld.get, self.secrets.in_text(text, lab_name)),
                 ]
@@ -240,11 +242,11 @@ class Edition:
                     used.add(module)
                     names = (*imports[module], self._module_name(module.parent))
                     ahead += [by_name[name] for name in names if name in by_name]
-            if embargo := latest(map(own.get, used)):
+            if not (embargo := latest(map(own.get, used))):
+                included |= used
+            elif file not in of_script:  # students' own tests are scored without a script's bugs
                 for name in (lab.name_of(lab.part(code)) for code in sorted(parts[file])):
                     self._withhold_bugs(name, embargo)
-            else:
-                included |= used
         for part in lab.parts:
             if embargo := held.of_reference(part):
                 self._withhold_bugs(lab.name_of(part), embargo)

@@ -59,7 +59,7 @@ def update_clone(git: Repository, target: str) -> Delivery:
         results = {}
         for tree in dict.fromkeys([working, staged, committed]):
             merges[tree] = TreeMerge(git, base, tree, target, skeletons)
-            _refuse_conflicts(merges[tree])
+            _refuse_conflicts(git, merges[tree], target)
             results[tree] = git.store_tree(merges[tree].entries)
         commit = target
         if head != base:
@@ -98,10 +98,12 @@ def _store_working_files(snapshot: Repository, staged: str, target: str) -> str:
     return snapshot.run("write-tree")
 
 
-def _refuse_conflicts(merge: TreeMerge) -> None:
+def _refuse_conflicts(git: Repository, merge: TreeMerge, target: str) -> None:
     if merge.conflicts:
+        is_followed = git.resolve("@{upstream}") == target
+        command = "git pull --no-rebase" if is_followed else f"git merge {target[:12]}"
         raise NotReady(
             f"nothing was changed, because your changes to {', '.join(sorted(merge.conflicts))} conflict with the "
-            "upstream branch. Either undo them, or commit your work, run `git pull --no-rebase`, and resolve the "
+            f"upstream branch. Either undo them, or commit your work, run `{command}`, and resolve the "
             "conflicts in only these files. Then run `make update` again"
         )

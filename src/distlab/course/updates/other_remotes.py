@@ -13,19 +13,21 @@ from distlab.course.updates.repository import GitFailed, Repository
 
 
 def news_of_other_remotes(git: Repository) -> Iterator[str]:
-    """Fetch each of them, and yield a sentence if it is ahead or cannot be reached."""
+    """Fetch each of them, and yield the lines about those that are ahead or cannot be reached."""
     followed = git.query("config", f"branch.{git.run('branch', '--show-current')}.remote")
     for remote in git.run("remote").splitlines():
         if remote == followed:
             continue
         is_reached = git.fetch_unattended(remote)
-        advice = f"If it is your course's, run: make update REMOTE={remote}"
         branch = _main_branch(git, remote)
         is_related = branch and git.query("merge-base", "HEAD", f"refs/remotes/{branch}")
         if is_related and git.run("rev-list", "-1", f"HEAD..refs/remotes/{branch}"):
-            yield f"{branch} has commits that you do not have, and was not merged. {advice}"
+            yield f"{branch} has commits that you do not have, and was not merged."
         elif not is_reached:
-            yield f"The remote {remote} could not be checked for new commits. {advice}"
+            yield f"The remote {remote} could not be checked for new commits."
+        else:
+            continue
+        yield f"If it is your course's, run: make update REMOTE={remote}"
 
 
 def fetch_remote(git: Repository, remote: str) -> str:

@@ -12,8 +12,9 @@ SCRIPT = "script"
 _IMPORT = re.compile(
     r"(?:^|[;:])[ \t]*(?:from[ \t]+([\w.]+)[ \t]+import\b|import[ \t]+([\w., \t]+))", re.MULTILINE
 )
+_IMPORT_BY_NAME = re.compile(r"""(?:import_module|__import__)\(\s*f?["']([\w.]+)""")
 _PROSE = re.compile(r"#[^\n]*|\"\"\".*?\"\"\"|'''.*?'''|\"[^\"\n]*\"|'[^'\n]*'", re.DOTALL)
-_WAYS_TO_A_NODE = frozenset(("distlab", "labs", "importlib"))
+_WAYS_TO_A_NODE = frozenset(("distlab", "labs"))
 _RELATIVE = ""
 
 
@@ -43,6 +44,7 @@ def _imported_by(file: Path) -> Iterator[str]:
         text = file.read_text("utf-8-sig", errors="replace")
     except OSError:
         return
+    yield from (name.partition(".")[0] for name in _IMPORT_BY_NAME.findall(text))
     for source, modules in _IMPORT.findall(_PROSE.sub("", text.replace("\\\n", " "))):
         for clause in (source or modules).split(","):
             yield from (name.partition(".")[0] for name in clause.split()[:1])

@@ -45,6 +45,8 @@ from distlab.grader.reports.sources import Source, label
 
 EVENTS = 1_000_000
 """The largest event budget for minimizing one scenario. Most scenarios need far fewer events."""
+EVENTS_OF_SCRIPTS = 150_000
+"""The same for a script, whose events take several times as long as a node's."""
 FEWEST_EVENTS = 70_000
 """The smallest budget, for parts whose grading takes few events."""
 
@@ -84,7 +86,10 @@ class Explainer:
         """Called after each run, to report progress."""
         self._reference = SecondOpinion(lab, part)
         self._locator = Locator(part, solution, still_there)
-        self._event_budget = EVENTS
+        self._most_events = (
+            EVENTS_OF_SCRIPTS if any(map(solution.is_script, part.modules)) else EVENTS
+        )
+        self._event_budget = self._most_events
         self._counts_runs = True
         self._seconds_left: Callable[[], float] | None = None
 
@@ -94,8 +99,8 @@ class Explainer:
         self._seconds_left = seconds_left
 
     def limit_events(self, events: int) -> None:
-        """Set the event budget for minimizing each scenario, within ``FEWEST_EVENTS`` and ``EVENTS``."""
-        self._event_budget = min(max(events, FEWEST_EVENTS), EVENTS)
+        """Set the event budget for minimizing each scenario, within the limits above."""
+        self._event_budget = min(max(events, FEWEST_EVENTS), self._most_events)
 
     def close(self) -> None:
         self._reference.close()

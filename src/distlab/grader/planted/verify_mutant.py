@@ -176,7 +176,7 @@ def is_shown_by(
 def known_failures(lab: Lab) -> list[KnownFailure]:
     """Return the recorded failure of each mutant that has a witness, sorted by name."""
     load_solution(lab, lab.parts[0], "reference")
-    told = [(mutant, load_witness(lab, mutant)) for mutant in lab.mutants()]
+    told = [(mutant, load_witness(lab, mutant)) for mutant in lab.mutants_of_reference()]
     found = [
         KnownFailure(
             witness.promise,

@@ -45,7 +45,7 @@ class Naming(Struct, frozen=True):
 def sample(lab: Lab, parts: Sequence[str], seed: int) -> list[str]:
     """Return the names of these parts' mutants in random order, alternating between parts. Load the reference first."""
     random = stream(seed, "names", lab.name)
-    by_part = [[m.name for m in lab.mutants() if m.part == code] for code in parts]
+    by_part = [[m.name for m in lab.mutants_of_reference() if m.part == code] for code in parts]
     for names in by_part:
         random.shuffle(names)
     return [name for name in chain(*zip_longest(*by_part)) if name]

@@ -173,7 +173,7 @@ def _score(lab: Lab, progress: Callable[[int, int], None]) -> OwnResult:
     parts = _require_known_bugs(lab, parts)
     load_solution(lab, held.first_with_reference(), "reference")
     covered = {part.code for part in parts if part.cluster}
-    mutants = [mutant for mutant in lab.mutants() if mutant.part in covered]
+    mutants = [mutant for mutant in lab.mutants_of_reference() if mutant.part in covered]
     caught: set[str] = set()
     for number, mutant in enumerate(mutants, start=1):
         name, objection = f"mutant:{mutant.name}", ""
