@@ -124,10 +124,11 @@ def ci_rows() -> list[Row]:
 
 def third_rows(*more: Step) -> list[Row]:
     """Return the tests of the third tier: the soak tests and the other Pythons, next to ``more`` steps."""
-    steps = [Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True)]
+    # The soak tests load the machine as far as the systems can bear, so no live run may be added to that.
+    steps = [Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True, lane="live")]
     for version in _other_versions():
         command = ("python", "-m", "tools.pythons", version)
-        steps.append(Step(f"Python {version}", command, sums_up=True, lane="pythons"))
+        steps.append(Step(f"Python {version}", command, sums_up=True, lane="live"))
     return [(BYTECODE,), (*steps, *more)]
 
 

@@ -13,6 +13,7 @@ from confluent_kafka import Producer
 from kazoo.client import KazooClient
 from kazoo.exceptions import NodeExistsError
 from kazoo.retry import KazooRetry
+from redis import ResponseError
 
 from distlab import sql
 from distlab.batch.client import Client, submission
@@ -225,9 +226,18 @@ class Keys(System, Store):
     def write(self, numbers):
         for n in numbers:
             with self.gateway(MACHINES[n % 3]) as client:
-                client.set(n, str(n).ljust(self.size))
-                client.set("last", n)  # this partition remembers the front's earlier requests
-                assert client.get("last") == str(n)
+                self.result(client.set, n, str(n).ljust(self.size))
+                self.result(client.set, "last", n)  # its partition remembers earlier requests
+                assert self.result(client.get, "last") == str(n)
+
+    def result(self, command, *arguments):
+        """Repeat the command once if its result is unknown, as it may be after a freeze."""
+        try:
+            return command(*arguments)
+        except ResponseError as error:
+            if "no result after" not in str(error):
+                raise
+            return command(*arguments)
 
     def read(self):
         with self.gateway() as client:

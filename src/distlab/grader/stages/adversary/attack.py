@@ -161,6 +161,10 @@ class Attack(Observer):
         survivals = [Survival.NOTHING] * 4 + [Survival.SOME, Survival.TORN]
         self.inject(Crash(server, after, self.random.choice(survivals)))
 
+    def withdraw_stalls(self) -> None:
+        """Cancel the stalls and splits that no thread has reached yet."""
+        self._withdrawn += self._simulation.injector.in_programs.withdraw()
+
     def deliver(self, *messages: Sent) -> None:
         """Deliver these messages now, whether they were lost or not."""
         self.inject(*(Redeliver(m.source, m.to, m.cls.__name__, m.time, m.skip) for m in messages))
@@ -229,10 +233,9 @@ class Attack(Observer):
                 self.restart(server)
         self.traps = 0
         # A replay ends a stall when the plan heals. Here, the thread was held before that time was known.
-        in_programs = self._simulation.injector.in_programs
-        self._withdrawn = in_programs.withdraw()
-        if in_programs.stalled_until > self.now:
-            self.sleep(in_programs.stalled_until - self.now)
+        self.withdraw_stalls()
+        if (end := self._simulation.injector.in_programs.stalled_until) > self.now:
+            self.sleep(end - self.now)
         self._heal_at = self._free_moment()
         self._simulation.inject(Plan(heal_at=self._heal_at))
         self.sleep(1)

@@ -46,6 +46,7 @@ def sleeping_leader(attack: Attack) -> None:
     stall(attack, leader, _in_turn(attack.profile.gaps_of_leader, attack.turn), duration, duration)
     control.ask([leader])
     attack.wait_for_reply(duration)
+    attack.withdraw_stalls()
     control.power_off(attack.servers)
     _rely_on(control, leader, quorum)
 
@@ -76,6 +77,7 @@ def sleeping_follower(attack: Attack) -> None:
     attack.sleep(max(0, end - attack.now - attack.timeouts(0.3, 0.3)))
     control.ask([leader])
     attack.wait_for_reply(max(MS, end - attack.now))
+    attack.withdraw_stalls()
     control.connect([follower])
     attack.sleep(max(0, end - attack.now) + 2 * ROUND_TRIP)
     _rely_on(control, follower, quorum)
