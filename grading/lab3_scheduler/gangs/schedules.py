@@ -35,10 +35,6 @@ def free(app: str, nth: int = 0) -> tuple[Any, ...]:
     return app, "Free", {"nth": nth}
 
 
-def ends(app: str, container: int) -> tuple[Any, ...]:
-    return app, "Free", {"container": container}
-
-
 STREAM = tuple(
     step
     for n in range(8)
@@ -170,9 +166,9 @@ SCHEDULES = (
         {"n1": (4, 4), "n2": (4, 4)},
         [want("a1", ask(1, 1, 8))],
         [want("a2", ask(4, 4))],
-        [*(ends("a1", n) for n in (5, 6, 7, 1)), want("a3", ask(1, 1))],
-        [*(ends("a1", n) for n in (2, 3, 4)), want("a3", ask(1, 1))],
-        [ends("a1", 8)],
+        [*(free("a1", nth) for nth in (4, 4, 4, 0)), want("a3", ask(1, 1))],
+        [*[free("a1")] * 3, want("a3", ask(1, 1))],
+        [free("a1")],
     ),
     schedule(
         "a gang would fit on fewer nodes than it has reserved",
@@ -181,10 +177,10 @@ SCHEDULES = (
         [want("a1", ask(30, 4), ask(30, 3), ask(50, 1), ask(1, 8))],
         [want("a2", ask(10, 5, gang="g"), ask(50, 3, gang="g"))],
         [want("a3", ask(49, 1))],
-        [ends("a1", 4)],
-        [ends("a1", 1), want("a3", ask(30, 5))],
-        [ends("a1", 2)],
-        [ends("a1", 3)],
+        [free("a1", 3)],
+        [free("a1"), want("a3", ask(30, 5))],
+        [free("a1")],
+        [free("a1")],
     ),
     schedule(
         "a gang is larger than the cluster",

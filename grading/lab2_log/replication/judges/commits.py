@@ -23,6 +23,7 @@ from labs.lab2_log.brokers import (
     ALL,
     NONE,
     NOT_ENOUGH_REPLICAS,
+    NOT_LEADER,
     REFUSED,
     BrokerConfig,
     BrokerProbe,
@@ -299,7 +300,9 @@ def all_in_sync(run: Run) -> Verdict:
     for entry in run.history:
         is_valid = getattr(entry.operation, "damage", -1) < 0
         is_last = is_valid and entry.began > healed + 850 * MS
-        if is_last and not entry.is_ok and not _is_too_slow_to_stay_in_sync(run, entry):
+        if not is_last or entry.is_ok or _never_reached(run, entry, state.leader):
+            continue
+        if not _is_too_slow_to_stay_in_sync(run, entry):
             return broken(
                 f"A client's {type(entry.operation).__name__} operation did not succeed, although it "
                 "started more than 850 ms after the last fault ended. By then, the brokers must serve "
@@ -309,6 +312,21 @@ def all_in_sync(run: Run) -> Verdict:
                 got=outcome_text(entry.outcome),
             )
     return kept()
+
+
+def _never_reached(run: Run, entry: Entry, leader: str) -> bool:
+    """Return whether the client gave up on a write without having sent it to the leader.
+
+    Its operations share one guess, which each refusal advances. Three that take turns can each skip the leader forever.
+    """
+    values = getattr(entry.operation, "values", ())
+    if not values or getattr(entry.outcome, "reason", "") != NOT_LEADER:
+        return False
+    for event in run.trace.sent(Produce):
+        is_during = entry.call < event.id < entry.ret and event.node == entry.client
+        if is_during and event.peer == leader and values[0].encode() in event.what.records:
+            return False
+    return True
 
 
 def _is_too_slow_to_stay_in_sync(run: Run, entry: Entry) -> bool:
