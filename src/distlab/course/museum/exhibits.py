@@ -52,14 +52,16 @@ OWN_ASSETS = ("exhibit.css", "exhibit.js")
 
 @cache
 def known_bugs(lab_name: str) -> tuple[Mutant, ...]:
-    """Return the mutants of a lab that the project has, sorted by part."""
+    """Return the mutants of a lab's reference that the project has, sorted by part."""
     lab = load_lab(lab_name)
     held = withholding(lab)
     if all(map(held.of_reference, lab.parts)):
         return ()
     load_solution(lab, held.first_with_reference(), "reference")
     order = [part.code for part in lab.parts]
-    found = sorted(lab.mutants(), key=lambda mutant: (order.index(mutant.part), mutant.name))
+    found = sorted(
+        lab.mutants_of_reference(), key=lambda mutant: (order.index(mutant.part), mutant.name)
+    )
     return tuple(found)
 
 
