@@ -22,7 +22,7 @@ def news_of_other_remotes(git: Repository) -> Iterator[str]:
         branch = _main_branch(git, remote)
         is_related = branch and git.query("merge-base", "HEAD", f"refs/remotes/{branch}")
         if is_related and git.run("rev-list", "-1", f"HEAD..refs/remotes/{branch}"):
-            yield f"{branch} has commits that you do not have, and was not merged."
+            yield f"{branch} has commits that you do not have. It was not merged."
         elif not is_reached:
             yield f"The remote {remote} could not be checked for new commits."
         else:

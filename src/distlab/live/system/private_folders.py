@@ -1,6 +1,6 @@
 """Creates directories that only their owner can access, also in a project on a drive without permissions.
 
-On a Windows drive in WSL, such as ``/mnt/c``, every file has the same mode, whatever ``chmod`` is told. A private
+On a Windows drive in WSL, such as ``/mnt/c``, every file has the same mode, and ``chmod`` has no effect. A private
 directory there is a link to one in the user's home directory.
 """
 

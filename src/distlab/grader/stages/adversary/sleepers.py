@@ -84,7 +84,7 @@ def sleeping_follower(attack: Attack) -> None:
 
 
 def sleeping_candidate(attack: Attack) -> None:
-    """Let a thread of an election sleep until its server has heard of a rival's victory."""
+    """Let a thread of an election sleep until its server has learned of a rival's victory."""
     control, (candidate, rival, *voters) = take_control(attack)
     give_head_start(control, candidate, rival)
     pace = 2 * ROUND_TRIP + attack.profile.handling
