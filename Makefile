@@ -150,7 +150,7 @@ lock: ## resolve the dependencies and rewrite the lock files
 
 # If the project was moved or copied, the scripts in .venv contain the old path, so .venv must be recreated.
 # It also needs repair if Python does not find distlab, as happens in iCloud's folders.
-finds_distlab := .venv/bin/python -I -c 'import importlib.util; assert importlib.util.find_spec("distlab")'
+finds_distlab := .venv/bin/python -P -c 'import importlib.util; assert importlib.util.find_spec("distlab")'
 ifneq ($(shell $(finds_distlab) 2>/dev/null && sed -n 2p .venv/stamp 2>/dev/null),$(shell pwd -P))
 .venv/stamp .venv/stamp-docs .venv/stamp-tail .venv/stamp-dev: moved
 moved:

@@ -28,7 +28,7 @@ def locked_data(data: Path, lab: str, solution: str, runs: Path) -> Iterator[Pat
     ``runs`` holds the files that each live run replaces. Raises ``click.UsageError`` or ``NotReady``.
     """
     own = Path(os.path.realpath(data / SUBDIRECTORY))
-    replaced = [runs, *filter(Path.is_symlink, runs.iterdir())]
+    replaced = [runs, *filter(Path.is_symlink, runs.glob("*"))]
     if any(own.is_relative_to(folder.resolve()) for folder in replaced):
         usage(f"live runs replace the files in {os.path.relpath(runs)}: name a directory elsewhere")
     with contextlib.ExitStack() as stack:

@@ -58,7 +58,7 @@ def documentation(project: Path, through: int) -> Tree:
         and _first_lab(path, content) <= through
     }
     readme = (project / "README.md").read_text()
-    tree["README.md"] = re.sub(r"(?m)^make test .*\n", "", readme).encode()
+    tree["README.md"] = re.sub(r"(?m)^make test\b.*\n", "", readme).encode()
     if (notes := project / UPGRADE_NOTES).is_file():
         tree[UPGRADE_NOTES] = _NOTES_FOR_STAFF.sub("", notes.read_text()).encode()
     for path in [path for path in tree if path.endswith(".md")]:

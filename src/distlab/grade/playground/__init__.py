@@ -10,7 +10,7 @@ import os
 import secrets
 import socket
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import ExitStack, closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager, suppress
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -36,6 +36,8 @@ from distlab.live.supervision.control_socket import ControlSocket
 
 HOST: Final = "127.0.0.1"
 """The only address at which gateways listen."""
+_SPARE_PORTS: Final = range(20_000, 32_000)
+"""These are below the ports that the kernel assigns, which another program could get before a node has bound them."""
 _EVERY: Final = 500 * MS
 """The interval between screen updates, in microseconds."""
 _START_SECONDS: Final = 10
@@ -85,19 +87,24 @@ class Playground(Struct, kw_only=True):
 def free_ports(names: Sequence[str], variable: str, usual: int) -> dict[str, int]:
     """Return a free port for each name, counting up from the environment variable ``variable`` or from ``usual``.
 
-    The operating system chooses the port if the first port is 0, or if the preferred port is in use.
+    A spare port is chosen if the first port is 0, or if the preferred port is in use.
     """
     asked = os.environ.get(variable, "")
     first = int(asked) if asked.isdecimal() else usual
     ports = {}
     with ExitStack() as held:
         for number, name in enumerate(names):
-            try:
-                listener = socket.create_server((HOST, first and min(first + number, 0xFFFF)))
-            except OSError:
-                listener = socket.create_server((HOST, 0))
+            listener = _listen_at(first and min(first + number, 0xFFFF))
             ports[name] = held.enter_context(listener).getsockname()[1]
     return ports
+
+
+def _listen_at(preferred: int) -> socket.socket:
+    spare = [secrets.choice(_SPARE_PORTS) for _ in range(20)]
+    for port in filter(None, (preferred, *spare)):
+        with suppress(OSError):
+            return socket.create_server((HOST, port))
+    return socket.create_server((HOST, 0))
 
 
 def with_host_ports(create: Callable[[], Playground], fleet: Fleet) -> Playground:
