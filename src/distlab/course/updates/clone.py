@@ -13,7 +13,7 @@ from distlab.course.errors import NotReady
 from distlab.course.publish.backups import back_up
 from distlab.course.updates.delivery import Delivery
 from distlab.course.updates.other_remotes import fetch_remote
-from distlab.course.updates.repository import GitFailed, Repository
+from distlab.course.updates.repository import Repository
 from distlab.course.updates.tree_merge import TreeMerge, changed_skeletons
 from distlab.grade.limits.signals import uninterrupted
 
@@ -29,10 +29,7 @@ def fetch_upstream(git: Repository, remote: str = "") -> str:
     if remote:
         return fetch_remote(git, remote)
     if remote := git.query("config", f"branch.{branch}.remote"):
-        try:
-            git.run("fetch", "--quiet", "--", remote)
-        except GitFailed as error:
-            raise NotReady(f"nothing was changed, because {error}") from None
+        git.fetch(remote)
     if not git.resolve("@{upstream}"):
         raise NotReady(
             f"nothing was changed, because the branch {branch} has no upstream branch. "

@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from distlab.course.errors import NotReady
-from distlab.course.updates.repository import GitFailed, Repository
+from distlab.course.updates.repository import Repository
 
 
 def news_of_other_remotes(git: Repository) -> Iterator[str]:
@@ -38,10 +38,7 @@ def fetch_remote(git: Repository, remote: str) -> str:
             f"nothing was changed, because this clone has no remote {remote!r}. "
             f"It has: {', '.join(remotes) or 'none'}. Add one with `git remote add NAME URL`"
         )
-    try:
-        git.run("fetch", "--quiet", "--", remote)
-    except GitFailed as error:
-        raise NotReady(f"nothing was changed, because {error}") from None
+    git.fetch(remote)
     if not git.resolve(f"refs/remotes/{remote}/HEAD"):
         git.query("remote", "set-head", "--auto", "--", remote)
     if not (branch := _main_branch(git, remote)):

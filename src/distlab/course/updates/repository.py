@@ -52,6 +52,13 @@ class Repository:
         except GitFailed:
             return ""
 
+    def fetch(self, remote: str) -> None:
+        """Fetch before an update has changed anything. Git may ask for a password. Raises ``NotReady``."""
+        try:
+            self.run("fetch", "--quiet", "--", remote)
+        except GitFailed as error:
+            raise NotReady(f"nothing was changed, because {error}") from None
+
     def fetch_unattended(self, remote: str) -> bool:
         """Fetch without asking for a password, and return whether that has succeeded in time."""
         with subprocess.Popen(

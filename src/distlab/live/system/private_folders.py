@@ -29,9 +29,8 @@ def stand_in_for(folder: Path) -> Path:
 
 def make_private_folder(path: Path) -> bool:
     """Create the directory unless it exists, and return whether only this user can access it. Raises ``OSError``."""
-    is_in_place = keeps_permissions(path.parent)
     if not os.path.lexists(path):
-        if is_in_place:
+        if keeps_permissions(path.parent):
             path.mkdir(mode=0o700)
         else:
             # A new name, so that a user who deletes the link starts empty, and one who moves it keeps the contents.

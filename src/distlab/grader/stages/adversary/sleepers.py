@@ -90,9 +90,8 @@ def sleeping_candidate(attack: Attack) -> None:
     pace = 2 * ROUND_TRIP + attack.profile.handling
     end = attack.now + 4 * pace
     gaps = _in_turn(attack.profile.gaps_of_elections, attack.turn)
-    stall(
-        attack, candidate, gaps * len(voters), 3 * pace, 3 * pace
-    )  # it may have a thread for each
+    # The candidate may have a thread for each voter.
+    stall(attack, candidate, gaps * len(voters), 3 * pace, 3 * pace)
     control.connect([candidate, *voters])
     attack.sleep(pace)
     control.connect(attack.servers)
