@@ -3,21 +3,18 @@
 from __future__ import annotations
 
 import contextlib
-import random
 import socket
-from collections.abc import Iterator
 
 from distlab.core import Address
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.solution import Solution
 from distlab.hosted.live import on_real_sockets
 from distlab.live import mailbox_of
+from distlab.live.system.ports import spare_ports
 from grading.lab13_design.shared.scripts import DatagramClient, servers_at
 from labs.lab13_design.protocol import ServerConfig
 
 HOST = "127.0.0.1"
-PORTS = range(20_000, 32_000)
-"""These are below the ports that the kernel gives to new connections, which could take that of a killed server."""
 
 
 class PortsConfig(ServerConfig, frozen=True):
@@ -45,18 +42,7 @@ class SocketClient(DatagramClient):
 def real_cluster(
     solution: Solution, servers: tuple[Address, ...], client: type[SocketClient] = SocketClient
 ) -> Cluster:
-    ports = dict(zip(servers, _free_ports(), strict=False))
+    ports = dict(zip(servers, spare_ports(), strict=False))
     members = servers_at(solution, {name: f"{HOST}:{ports[name]}" for name in servers})
     members["client"] = Member(client, PortsConfig(servers, ports), "client")
     return on_real_sockets(Cluster(members))
-
-
-def _free_ports() -> Iterator[int]:
-    for port in random.SystemRandom().sample(PORTS, 200):
-        try:
-            for kind in (socket.SOCK_STREAM, socket.SOCK_DGRAM):
-                with socket.socket(type=kind) as probe:
-                    probe.bind((HOST, port))
-        except OSError:
-            continue
-        yield port

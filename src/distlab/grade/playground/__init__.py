@@ -11,6 +11,7 @@ import secrets
 import socket
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import ExitStack, closing, contextmanager, suppress
+from itertools import chain
 from pathlib import Path
 from typing import Any, Final, NoReturn
 
@@ -33,11 +34,10 @@ from distlab.live.records.follow import Follower, as_event
 from distlab.live.storage.disk_checks import Copies, DiskChecks
 from distlab.live.storage.inventory import INVENTORIES
 from distlab.live.supervision.control_socket import ControlSocket
+from distlab.live.system.ports import spare_ports
 
 HOST: Final = "127.0.0.1"
 """The only address at which gateways listen."""
-_SPARE_PORTS: Final = range(20_000, 32_000)
-"""These are below the ports that the kernel assigns, which another program could get before a node has bound them."""
 _EVERY: Final = 500 * MS
 """The interval between screen updates, in microseconds."""
 _START_SECONDS: Final = 10
@@ -100,8 +100,7 @@ def free_ports(names: Sequence[str], variable: str, usual: int) -> dict[str, int
 
 
 def _listen_at(preferred: int) -> socket.socket:
-    spare = [secrets.choice(_SPARE_PORTS) for _ in range(20)]
-    for port in filter(None, (preferred, *spare)):
+    for port in chain([preferred] if preferred else [], spare_ports()):
         with suppress(OSError):
             return socket.create_server((HOST, port))
     return socket.create_server((HOST, 0))
