@@ -7,14 +7,12 @@ import socket
 
 from distlab.core import Address
 from distlab.core.cluster import Cluster, Member
+from distlab.grade.playground import HOST, free_ports
 from distlab.grade.solution import Solution
 from distlab.hosted.live import on_real_sockets
 from distlab.live import mailbox_of
-from distlab.live.system.ports import spare_ports
 from grading.lab13_design.shared.scripts import DatagramClient, servers_at
 from labs.lab13_design.protocol import ServerConfig
-
-HOST = "127.0.0.1"
 
 
 class PortsConfig(ServerConfig, frozen=True):
@@ -42,7 +40,8 @@ class SocketClient(DatagramClient):
 def real_cluster(
     solution: Solution, servers: tuple[Address, ...], client: type[SocketClient] = SocketClient
 ) -> Cluster:
-    ports = dict(zip(servers, spare_ports(), strict=False))
+    free = free_ports(servers, "", 0)
+    ports = {name: free[name] for name in servers}
     members = servers_at(solution, {name: f"{HOST}:{ports[name]}" for name in servers})
     members["client"] = Member(client, PortsConfig(servers, ports), "client")
     return on_real_sockets(Cluster(members))
