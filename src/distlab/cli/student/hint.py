@@ -186,7 +186,7 @@ def _lab_of_last_failure() -> str:
     unfinished = {lab.name for lab in graded if not all(part.is_passed for part in lab.parts)}
     names = [*unfinished] or lab_names()
     if len(names) != 1:
-        usage("which lab? Add LAB=1 or PART=1b, for example: no promise is broken")
+        usage("no recent failure to explain, so which lab? Add LAB=1 or PART=1b, for example")
     return names[0]
 
 
