@@ -107,6 +107,22 @@ def test_a_remote_that_is_ahead_is_named_and_merged_only_on_request(fork, upstre
     assert "course" not in capsys.readouterr().out
 
 
+def test_a_remote_is_followed_after_it_renames_its_default_branch(fork, upstream, capsys):
+    assert run(["update", "--remote=course"]) == PASSED
+    git(upstream, "branch -M spring")
+    commit(upstream, {"news": b"lab 2\n"})
+    assert run(["update"]) == PASSED
+    assert "course/spring has commits that you do not have" in capsys.readouterr().out
+    assert run(["update", "--remote=course"]) == PASSED
+    assert (fork / "news").read_bytes() == b"lab 2\n"
+
+
+def test_a_remote_whose_default_branch_has_an_unusual_name_is_named(fork, upstream, capsys):
+    git(upstream, "branch -M spring")
+    assert run(["update"]) == PASSED
+    assert "course/spring has commits that you do not have" in capsys.readouterr().out
+
+
 def test_the_advice_after_a_conflict_with_another_remote_leads_to_the_update(fork, capsys):
     commit(fork, {"page": b"a\nb\nmine\n"})
     assert run(["update", "--remote=course"]) == SETUP

@@ -6,7 +6,7 @@ may also be a partner's, so it is merged only on request.
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
 from distlab.course.errors import NotReady
 from distlab.course.updates.repository import Repository
@@ -18,7 +18,9 @@ def news_of_other_remotes(git: Repository) -> Iterator[str]:
     for remote in git.run("remote").splitlines():
         if remote == followed:
             continue
-        is_reached = git.fetch_unattended(remote)
+        is_reached = git.run_unattended("fetch", "--quiet", "--no-tags", "--prune", "--", remote)
+        if is_reached:
+            _record_default_branch(git, remote, git.run_unattended)
         branch = _main_branch(git, remote)
         is_related = branch and git.query("merge-base", "HEAD", f"refs/remotes/{branch}")
         if is_related and git.run("rev-list", "-1", f"HEAD..refs/remotes/{branch}"):
@@ -38,9 +40,8 @@ def fetch_remote(git: Repository, remote: str) -> str:
             f"nothing was changed, because this clone has no remote {remote!r}. "
             f"It has: {', '.join(remotes) or 'none'}. Add one with `git remote add NAME URL`"
         )
-    git.fetch(remote)
-    if not git.resolve(f"refs/remotes/{remote}/HEAD"):
-        git.query("remote", "set-head", "--auto", "--", remote)
+    git.fetch(remote, "--prune")
+    _record_default_branch(git, remote, git.query)
     if not (branch := _main_branch(git, remote)):
         raise NotReady(
             f"nothing was changed, because the remote {remote} has no default branch. "
@@ -49,8 +50,14 @@ def fetch_remote(git: Repository, remote: str) -> str:
     return branch
 
 
+def _record_default_branch(git: Repository, remote: str, run: Callable[..., object]) -> None:
+    """``git remote add`` does not record it. If the remote renames it, ``--prune`` invalidates the record."""
+    if not git.resolve(f"refs/remotes/{remote}/HEAD"):
+        run("remote", "set-head", "--auto", "--", remote)
+
+
 def _main_branch(git: Repository, remote: str) -> str:
-    """``git remote add`` does not record the default branch, so the usual names are tried too."""
+    """A remote need not have a default branch, so the usual names are tried too."""
     default = git.query("symbolic-ref", "--quiet", f"refs/remotes/{remote}/HEAD")
     usual = (git.run("branch", "--show-current"), "main", "master")
     for name in (default, *(f"refs/remotes/{remote}/{each}" for each in usual)):

@@ -52,17 +52,17 @@ class Repository:
         except GitFailed:
             return ""
 
-    def fetch(self, remote: str) -> None:
+    def fetch(self, remote: str, *options: str) -> None:
         """Fetch before an update has changed anything. Git may ask for a password. Raises ``NotReady``."""
         try:
-            self.run("fetch", "--quiet", "--", remote)
+            self.run("fetch", "--quiet", *options, "--", remote)
         except GitFailed as error:
             raise NotReady(f"nothing was changed, because {error}") from None
 
-    def fetch_unattended(self, remote: str) -> bool:
-        """Fetch without asking for a password, and return whether that has succeeded in time."""
+    def run_unattended(self, *arguments: str) -> bool:
+        """Contact a remote without asking for a password, and return whether that has succeeded in time."""
         with subprocess.Popen(
-            ["git", "fetch", "--quiet", "--no-tags", "--", remote],
+            ["git", *arguments],
             cwd=self.folder,
             env=self._environment | {"GIT_TERMINAL_PROMPT": "0", "GIT_ASKPASS": ""},
             stdin=subprocess.DEVNULL,
