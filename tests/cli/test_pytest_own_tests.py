@@ -66,6 +66,15 @@ def test_a_failure_is_minimized_drawn_and_replayed(tmp_path, tests):
     assert f"fixed: {name}" in output
 
 
+def test_the_advice_for_a_test_that_cannot_be_replayed_can_be_pasted(tmp_path):
+    marked = '    @pytest.mark.parametrize("words", ["a b"])\n    @given'
+    tests = ASSERTION.replace("    @given", marked).replace("self, ", "self, words, ")
+    run(toy(tmp_path, "import pytest\n" + tests, KEEPS_TWICE), "pytest", FILE)
+    (tmp_path / FILE).unlink()
+    advice = " ".join(run(tmp_path, "distlab", "replay")[1].split()).split("`")[1]
+    assert shlex.split(advice) == ["pytest", f"{FILE}::TestKeeper::test_no_duplicates[a b]"]
+
+
 @pytest.mark.nightly
 def test_pdb_stops_in_the_handler_that_breaks_a_promise(tmp_path):
     _, output = run(toy(tmp_path, PROMISES, KEEPS_TWICE), "pytest", FILE, "--pdb", typed="q\n")

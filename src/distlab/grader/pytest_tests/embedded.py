@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 import os
+import shlex
 from collections.abc import Callable, Generator, Sequence
 from pathlib import Path
 from typing import Any
@@ -145,8 +146,9 @@ def replay_test(
     """Replay a counterexample to an assertion in a student's test, using the current version of that test."""
     test = saved.test
     assert test is not None
+    advice = f"Run `pytest {shlex.quote(test.node)}`"
     if test.arguments is None:
-        reason = f"the test's other arguments are not literals. Run pytest {test.node} instead"
+        reason = f"the test's other arguments are not literals. {advice} instead"
         raise CannotReplay(saved, reason)
     drawn, call, parameter = ast.literal_eval(test.arguments), test.call, test.parameter
     answers: list[Replayed] = []
@@ -165,7 +167,7 @@ def replay_test(
     start(solution, saved.prior, saved.seed)
     _run_pytest(lab, [test.node], Replaying())
     if not answers:
-        raise CannotReplay(saved, f"its test is missing or does not start. Run pytest {test.node}")
+        raise CannotReplay(saved, f"its test is missing or does not start. {advice}")
     found = answers[0].broken
     if found is not None and found.problem is None and found.counterexample != saved.id:
         attach_test(found.counterexample, test)
