@@ -193,9 +193,12 @@ class _Monitor:
         """Let all processes clean up. A shell exits at once, so it is not enough to wait for the first one."""
         process_tree.terminate_descendants(self._group)
         deadline = time.monotonic() + GRACE_SECONDS
+        next_check = 0.0
         while time.monotonic() < deadline and self._wait(pid):
-            if self._exit_code is None:
+            # Without /proc, a check runs ps, whose exit ends the next wait at once.
+            if self._exit_code is None or time.monotonic() < next_check:
                 continue
+            next_check = time.monotonic() + _CHECK_SECONDS
             if process_tree.survivors(self._group) <= {self._guard.pid}:
                 return
 
