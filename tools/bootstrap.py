@@ -74,7 +74,8 @@ FORWARDER = """\
 import os
 import sys
 
-sys.path.insert(sys.path.index(os.path.dirname(os.path.dirname(__file__))), %s)
+packages = os.path.dirname(os.path.dirname(__file__))
+sys.path.insert(sys.path.index(packages), os.path.normpath(os.path.join(packages, %s)))
 del sys.modules["distlab"]
 import distlab
 """
@@ -162,7 +163,8 @@ def make_source_findable() -> None:
     if not runs("import importlib.util; assert importlib.util.find_spec('distlab')"):
         for packages in VENV.glob("lib/python*/site-packages"):
             (packages / "distlab").mkdir(exist_ok=True)
-            (packages / "distlab/__init__.py").write_text(FORWARDER % ascii(str(ROOT / "src")))
+            source = os.path.relpath(ROOT / "src", packages)  # stays right if the project is moved
+            (packages / "distlab/__init__.py").write_text(FORWARDER % ascii(source))
 
 
 def stamp_text(lock: Path) -> str:

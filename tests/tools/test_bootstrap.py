@@ -392,3 +392,6 @@ def test_make_repairs_an_environment_whose_path_file_is_skipped(tree: Path) -> N
     code = "import distlab.public as module; print(module.__file__)"
     found = subprocess.check_output([tree / ".venv/bin/python", "-I", "-c", code], text=True)
     assert found == f"{tree}/src/distlab/public.py\n"
+    moved = tree.rename(tree.with_name(f"{tree.name}-moved"))
+    found = subprocess.check_output([moved / ".venv/bin/python", "-I", "-c", code], text=True)
+    assert found == f"{moved}/src/distlab/public.py\n"
