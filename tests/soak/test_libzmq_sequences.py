@@ -14,6 +14,7 @@ pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reserves ports 
 KNOWN = {
     "burst(4)": "loopback often answers within the burst",
     "settled(269)": "after poll and disconnect, libzmq joins a first frame to the next message",
+    "settled(411)": "libzmq may send a probe while its socket closes without lingering",
 }
 """The sequences that meet one of the differences in docs/programs.md."""
 
