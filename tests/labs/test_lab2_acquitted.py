@@ -16,6 +16,7 @@ from tests.labs.acquittal import assert_acquitted
 _rosters = groups.Facts.members_of
 _learn = groups.Facts._learn
 _heeded = log.Facts.heeded
+_exchange = log._exchange
 _asked = waiting._asked
 _fetches = coordinators._fetches
 
@@ -67,8 +68,11 @@ AS_ANSWERED = (
 )
 SAW_THE_END = (storage.LogOracle, "_ends_at", lambda self, end: setattr(self, "is_settled", True))
 FAST_ENOUGH = (commits, "_is_too_slow_to_stay_in_sync", lambda *_: False)
+BY_ID_ALONE = (log, "_exchange", lambda event: _exchange(event)[:3])
 
 ACQUITTED = (
+    # A fetch has the same ID as an earlier fetch in the other direction, and its reply announces a commit.
+    ("same-id-in-both-directions", "E", "variant:counts-its-lives", "RL-S9", BY_ID_ALONE),
     # Two slow round trips exceed `lag_time`, so both followers leave the ISR long after the last fault.
     ("out-of-sync-in-a-slow-network", "B", "variant:commits-on-a-tick", "RL-L1", FAST_ENOUGH),
     # A read at the log end, before any other reply, reveals how much of the log survived a crash.

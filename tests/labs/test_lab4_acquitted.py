@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from distlab.grade.lab import Run
+from grading.lab4_transactions.logtx.judges import liveness
 from grading.lab4_transactions.saga import judges as saga
 from grading.lab4_transactions.xts import judges as xts
 from labs.lab4_transactions.xts import SetPeak
@@ -41,3 +42,17 @@ def test_a_correct_program_is_not_rejected(
     monkeypatch: pytest.MonkeyPatch, name: str, code: str, promise: str, excuse: Any
 ) -> None:
     assert_acquitted(monkeypatch, name, "lab4", code, "reference", promise, excuse)
+
+
+@pytest.mark.parametrize(
+    ("name", "rule"),
+    [
+        # Each transaction is quick enough, but one application's queue outlasts the limit.
+        ("queued-behind-earlier-transactions", "_has_queued"),
+        # Minimizing has removed calls, so the run ends soon after the final read begins.
+        ("final-read-in-a-shortened-run", "_is_cut_short"),
+    ],
+)
+def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, name, rule):
+    excuse = (liveness, rule, lambda *_: False)
+    assert_acquitted(monkeypatch, name, "lab4", "F2", "variant:silent-when-busy", "TX-L1", excuse)

@@ -21,10 +21,14 @@ from labs.lab2_log.brokers import (
     NONE,
     AlterPartition,
     BrokerProbe,
+    EpochOffset,
     Fetch,
     Fetched,
     Heard,
     LeaderAndIsr,
+    ListedOffset,
+    ListOffsets,
+    OffsetForEpoch,
     PartitionAltered,
     PartitionState,
     Produce,
@@ -33,6 +37,12 @@ from labs.lab2_log.brokers import (
 )
 
 _DISTURBANCES = (Kind.CRASH, Kind.STOP, Kind.START, Kind.FAULT)
+_REPLY_TO: dict[type, type] = {
+    Produce: Produced,
+    Fetch: Fetched,
+    ListOffsets: ListedOffset,
+    OffsetForEpoch: EpochOffset,
+}
 
 Life = tuple[str, int]
 """One incarnation of a broker, as (broker name, incarnation number)."""
@@ -50,6 +60,16 @@ class Answer(Struct, frozen=True):
     answer: Any
     asked: Event
     """The event in which the request was delivered."""
+
+
+def _exchange(event: Event) -> tuple[Life, str, int, type | None]:
+    """Return a key that the delivery of a request shares with the sending of its reply.
+
+    It includes the class of the reply, because two brokers that fetch from each other in turn may use the same IDs.
+    """
+    kind = type(event.what)
+    reply = kind if event.kind == Kind.SEND else _REPLY_TO.get(kind)
+    return (event.node, event.incarnation), event.peer, event.what.id, reply
 
 
 def _declined(run: Run) -> set[int]:
@@ -90,7 +110,7 @@ class Facts:
         self.disturbances: list[Event] = []
         """All events in which a node starts, stops or crashes, or a fault is injected."""
         self.answers: list[Answer] = []
-        asked: dict[tuple[Life, str, int], Event] = {}
+        asked: dict[tuple[Life, str, int, type | None], Event] = {}
         declined = _declined(run)
         for event in run.trace.events:
             life = (event.node, event.incarnation)
@@ -109,11 +129,11 @@ class Facts:
                     case Fetch(replica=replica) if replica:
                         self.fetches[life].append((event.id, event.what))
                 if hasattr(event.what, "id"):
-                    asked.setdefault((life, event.peer, event.what.id), event)
+                    asked.setdefault(_exchange(event), event)
             elif event.kind == Kind.SEND and isinstance(event.what, AlterPartition):
                 self.proposals[life].append((event.cause, event.what))
             elif event.kind == Kind.SEND and hasattr(event.what, "id"):
-                question = asked.get((life, event.peer, event.what.id))
+                question = asked.get(_exchange(event))
                 if question is not None and event.node.startswith("b"):
                     self.answers.append(
                         Answer(

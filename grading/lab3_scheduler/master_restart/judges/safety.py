@@ -276,7 +276,7 @@ def nothing_twice(run: Run) -> Verdict:
                         got=f"a second start, on worker {event.peer}",
                     )
             told = seen.get((node, event.peer))
-            verdict = _not_asked_of_two(event, since, asked, seen)
+            verdict = _not_asked_of_two(run, event, since, asked, seen, reports)
             if verdict.is_kept:
                 verdict = _has_slots(event, told)
             if verdict.is_broken:
@@ -302,21 +302,41 @@ def _arrival_time(run: Run, told: Event, reports: list[Event]) -> int:
     If the report repeats a reply to a ``Look`` that has since been superseded, return the arrival time of the
     first reply.
     """
-    is_outdated = any(
+    return _first_arrival(told, reports) if _is_outdated(run, told) else told.time
+
+
+def _first_arrival(told: Event, reports: list[Event]) -> int:
+    return min(report.time for report in reports if report.what.number == told.what.number)
+
+
+def _is_outdated(run: Run, told: Event) -> bool:
+    """Return whether the AM had sent the worker a newer ``Look`` before this reply arrived."""
+    return any(
         (look.node, look.peer, look.what.attempt) == (told.node, told.peer, told.what.attempt)
         and look.what.number > told.what.number
         and look.id < told.id
         for look in run.trace.sent(p.Look)
     )
-    same = (report.time for report in reports if report.what.number == told.what.number)
-    return min(same) if is_outdated else told.time
+
+
+def _last_contact(run: Run, reports: list[Event], since: int) -> int:
+    """Return the arrival time of the last reply that an AM had to heed, or ``since`` if there was none.
+
+    An AM may ignore an outdated reply, and a further reply to a ``Look`` that has been answered.
+    """
+    for told in reversed(reports):
+        if not _is_outdated(run, told):
+            return _first_arrival(told, reports)
+    return since
 
 
 def _not_asked_of_two(
+    run: Run,
     event: Event,
     since: int,
     asked: dict[tuple[str, str], Event],
     seen: dict[tuple[str, str], Event],
+    reports: dict[tuple[str, str], list[Event]],
 ) -> Verdict:
     """Check that an AM does not ask a second worker to start a task until the first worker has replied or timed out."""
     names = {task.name for task in event.what.start}
@@ -324,10 +344,11 @@ def _not_asked_of_two(
         if (node, other.what.attempt) != (event.node, event.what.attempt) or worker == event.peer:
             continue
         told = seen.get((node, worker))
-        is_answered = _is_answered(other, told)
-        last_contact = since if told is None else told.time
         twice = sorted(names & {task.name for task in other.what.start})
-        if twice and not is_answered and event.time - last_contact < p.AttemptConfig("").patience:
+        if not twice or _is_answered(other, told):
+            continue
+        last_contact = since if told is None else _last_contact(run, reports[node, worker], since)
+        if event.time - last_contact < p.AttemptConfig("").patience:
             return broken(
                 f"ApplicationMaster {node} asked workers {worker} and {event.peer} to start the same task "
                 f"{twice[0]!r}. It must wait for {worker} to reply or time out before it asks another "
