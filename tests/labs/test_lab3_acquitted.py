@@ -31,12 +31,11 @@ ANY_HEARTBEAT_COUNTS = (failover, "_is_newer", lambda *_: True)
 NOTHING_DIES = (judges, "_attempts", lambda run: map(_surviving, facts(run).attempts))
 OFFERS_COME_ONCE = (Facts, "_answers_an_offer", lambda *_: False)
 STARTS_LEAVE_AT_ONCE = (failover, "_is_overtaken_by_its_end", lambda *_: False)
-ANY_ANSWER_IS_NEWS = (safety, "_arrival_time", lambda run, told, reports: told.time)
-ANY_REPLY_IS_CONTACT = (safety, "_last_contact", lambda run, reports, since: reports[-1].time)
+ANY_ANSWER_IS_NEWS = (safety, "_is_binding", lambda *_: True)
 
 ACQUITTED = (
     # A worker's only reply within the patience answers an older request, so its task is started elsewhere.
-    ("outdated-reply-of-a-silent-worker", "E2", "reference", "SC-S15", ANY_REPLY_IS_CONTACT),
+    ("outdated-reply-of-a-silent-worker", "E2", "reference", "SC-S15", ANY_ANSWER_IS_NEWS),
     # A start request is queued, and is sent after the master has learned that the container ended.
     ("started-behind-its-end", "E1", "variant:starts-in-bursts", "SC-S7", STARTS_LEAVE_AT_ONCE),
     # A master resumes, sends a new request and reads a duplicate reply to the old one, so the worker counts as

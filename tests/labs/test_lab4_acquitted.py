@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from importlib import import_module
 from typing import Any
 
 import pytest
@@ -12,6 +13,8 @@ from grading.lab4_transactions.saga import judges as saga
 from grading.lab4_transactions.xts import judges as xts
 from labs.lab4_transactions.xts import SetPeak
 from tests.labs.acquittal import assert_acquitted
+
+cluster = import_module("grading.lab4_transactions.logtx.cluster")  # a function hides its name
 
 
 def was_asked_for_a_peak(run: Run) -> bool:
@@ -45,14 +48,13 @@ def test_a_correct_program_is_not_rejected(
 
 
 @pytest.mark.parametrize(
-    ("name", "rule"),
+    ("name", "excuse"),
     [
         # Each transaction is quick enough, but one application's queue outlasts the limit.
-        ("queued-behind-earlier-transactions", "_has_queued"),
+        ("queued-behind-earlier-transactions", (cluster, "TURN", 0)),
         # Minimizing has removed calls, so the run ends soon after the final read begins.
-        ("final-read-in-a-shortened-run", "_is_cut_short"),
+        ("final-read-in-a-shortened-run", (liveness, "_is_cut_short", lambda *_: False)),
     ],
 )
-def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, name, rule):
-    excuse = (liveness, rule, lambda *_: False)
+def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, name, excuse):
     assert_acquitted(monkeypatch, name, "lab4", "F2", "variant:silent-when-busy", "TX-L1", excuse)

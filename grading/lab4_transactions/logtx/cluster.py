@@ -5,10 +5,12 @@ Part 4F3 adds a consumer group, which stores offsets, and ``shape["processors"]`
 
 from __future__ import annotations
 
+from collections import Counter
+
 from distlab.core import MS, SECOND
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import Stage
-from distlab.grade.scenario import Scenario
+from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from distlab.grade.stability import healed_at
 from grading.lab4_transactions.logtx.fakes import Elect, KeeperConfig, LogKeeper
@@ -38,6 +40,10 @@ TIMEOUT = 300 * MS
 """The transaction timeout, unless ``shape["timeouts"]`` sets another one for the application."""
 IN_TIME = 6 * SECOND
 """The time limit for finishing every transaction after the faults stop (TX-L1)."""
+SHORT_QUEUE = 4
+"""The number of transactions with one transactional ID that must fit into ``IN_TIME``. They run one at a time."""
+TURN = 500 * MS
+"""The extra time for each further transaction with that ID."""
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
@@ -74,4 +80,10 @@ def writes_end_at(scenario: Scenario) -> int:
     """Return the time from which all faults have ended and the applications have nothing more to write."""
     calls = [call for call in scenario.calls if call.client != READER]
     thinking = sum(call.arguments.get("think", 0) for call in calls)
-    return healed_at(scenario, not_before=max((call.at for call in calls), default=0)) + thinking
+    last_call = max((call.at for call in calls), default=0)
+    return healed_at(scenario, not_before=last_call) + thinking + _queueing(calls)
+
+
+def _queueing(calls: list[Call]) -> int:
+    queues = Counter(APPLICATIONS[call.client] for call in calls if call.client in APPLICATIONS)
+    return TURN * max(0, max(queues.values(), default=0) - SHORT_QUEUE)

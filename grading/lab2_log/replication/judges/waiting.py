@@ -34,7 +34,8 @@ def _asked(
     """
     replies: dict[tuple[Life, str, int], Answer] = {}
     for given in found.answers:
-        replies.setdefault((given.life, given.event.peer, given.question.id), given)
+        if isinstance(given.question, kind):
+            replies.setdefault((given.life, given.event.peer, given.question.id), given)
     copies: dict[tuple[Life, str, int], list[Event]] = defaultdict(list)
     for event in run.trace.delivered(kind):
         if event.node.startswith("b"):

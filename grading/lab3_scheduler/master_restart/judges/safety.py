@@ -206,6 +206,10 @@ def nothing_twice(run: Run) -> Verdict:
     """Maps (host, worker) to the newest ``Seen`` that the host's current attempt has received from the worker."""
     reports: dict[tuple[str, str], list[Event]] = {}
     """Maps (host, worker) to the ``Seen`` messages that were the newest when they arrived, in order."""
+    binding: set[int] = set()
+    """The IDs of the reports that an AM must heed. It may heed the others too."""
+    polled: dict[tuple[str, str], int] = {}
+    """Maps (host, worker) to the number of the latest ``Look``."""
     spoken: set[tuple[str, str]] = set()
     asked: dict[tuple[str, str], Event] = {}
     """Maps (host, worker) to the newest ``Look`` that starts tasks."""
@@ -214,6 +218,8 @@ def nothing_twice(run: Run) -> Verdict:
     delivered = {event.id for event in run.trace.of(Kind.DELIVER)}
     for event in run.trace.of(Kind.START, Kind.SEND, Kind.DELIVER):
         what, node = event.what, event.node
+        if event.kind == Kind.SEND and isinstance(what, p.Look):
+            polled[node, event.peer] = what.number
         if event.kind == Kind.START:
             begun.pop(node, None)
             # A worker's restart voids its reports, but the requests that they answered stay answered.
@@ -242,6 +248,8 @@ def nothing_twice(run: Run) -> Verdict:
                     reports[node, event.peer] = []
                 reports[node, event.peer].append(event)
                 spoken.add((node, event.peer))
+                if _is_binding(event, before, polled.get((node, event.peer))):
+                    binding.add(event.id)
         elif event.kind == Kind.SEND and isinstance(what, p.Look) and what.start:
             attempt, since = begun.get(node, (0, event.time))
             last = asked.get((node, event.peer))
@@ -262,11 +270,11 @@ def nothing_twice(run: Run) -> Verdict:
                     continue
                 # If a timer sent this Look, the AM may have chosen its tasks up to MOMENT earlier.
                 decided = event.time if event.cause in delivered else event.time - MOMENT
-                told, has = _known_at(decided, reports[node, name])
+                told, has = _known_at(decided, reports[node, name], binding)
                 again = [task.name for task in what.start if task.name in has]
                 if told is None or not again:
                     continue
-                if event.time - _arrival_time(run, told, reports[node, name]) < patience // 2:
+                if event.time - told.time < patience // 2:
                     return broken(
                         f"ApplicationMaster {node} started task {again[0]!r}, although worker {name} had "
                         "reported that task as running or done.",
@@ -276,7 +284,11 @@ def nothing_twice(run: Run) -> Verdict:
                         got=f"a second start, on worker {event.peer}",
                     )
             told = seen.get((node, event.peer))
-            verdict = _not_asked_of_two(run, event, since, asked, seen, reports)
+            contacts = {
+                key: max((each.time for each in reports[key] if each.id in binding), default=since)
+                for key in seen
+            }
+            verdict = _not_asked_of_two(event, since, asked, seen, contacts)
             if verdict.is_kept:
                 verdict = _has_slots(event, told)
             if verdict.is_broken:
@@ -284,71 +296,44 @@ def nothing_twice(run: Run) -> Verdict:
     return kept()
 
 
-def _known_at(time: int, reports: list[Event]) -> tuple[Event | None, set[str]]:
-    """Return a worker's newest report at ``time``, and the tasks that this and all later reports list as running or
-    done.
+def _is_binding(told: Event, before: Event | None, polled: int | None) -> bool:
+    """Return whether a report is the first reply to the latest ``Look``, whose number is ``polled``."""
+    is_first = before is None or before.what.number < told.what.number
+    return is_first and told.what.number == polled
+
+
+def _known_at(time: int, reports: list[Event], binding: set[int]) -> tuple[Event | None, set[str]]:
+    """Return a worker's newest binding report at ``time``, and the tasks that this and all later reports list as
+    running or done.
     """
     named: list[set[str]] = []
     for told in reversed(reports):
         named.append({*told.what.running, *(output.task for output in told.what.done)})
-        if told.time <= time:
+        if told.time <= time and told.id in binding:
             return told, set.intersection(*named)
     return None, set()
 
 
-def _arrival_time(run: Run, told: Event, reports: list[Event]) -> int:
-    """Return the arrival time of a worker's report.
-
-    If the report repeats a reply to a ``Look`` that has since been superseded, return the arrival time of the
-    first reply.
-    """
-    return _first_arrival(told, reports) if _is_outdated(run, told) else told.time
-
-
-def _first_arrival(told: Event, reports: list[Event]) -> int:
-    return min(report.time for report in reports if report.what.number == told.what.number)
-
-
-def _is_outdated(run: Run, told: Event) -> bool:
-    """Return whether the AM had sent the worker a newer ``Look`` before this reply arrived."""
-    return any(
-        (look.node, look.peer, look.what.attempt) == (told.node, told.peer, told.what.attempt)
-        and look.what.number > told.what.number
-        and look.id < told.id
-        for look in run.trace.sent(p.Look)
-    )
-
-
-def _last_contact(run: Run, reports: list[Event], since: int) -> int:
-    """Return the arrival time of the last reply that an AM had to heed, or ``since`` if there was none.
-
-    An AM may ignore an outdated reply, and a further reply to a ``Look`` that has been answered.
-    """
-    for told in reversed(reports):
-        if not _is_outdated(run, told):
-            return _first_arrival(told, reports)
-    return since
-
-
 def _not_asked_of_two(
-    run: Run,
     event: Event,
     since: int,
     asked: dict[tuple[str, str], Event],
     seen: dict[tuple[str, str], Event],
-    reports: dict[tuple[str, str], list[Event]],
+    contacts: dict[tuple[str, str], int],
 ) -> Verdict:
-    """Check that an AM does not ask a second worker to start a task until the first worker has replied or timed out."""
+    """Check that an AM does not ask a second worker to start a task until the first worker has replied or timed out.
+
+    ``contacts`` has the arrival time of each worker's newest binding report.
+    """
     names = {task.name for task in event.what.start}
     for (node, worker), other in asked.items():
         if (node, other.what.attempt) != (event.node, event.what.attempt) or worker == event.peer:
             continue
         told = seen.get((node, worker))
+        is_answered = _is_answered(other, told)
+        last_contact = contacts.get((node, worker), since)
         twice = sorted(names & {task.name for task in other.what.start})
-        if not twice or _is_answered(other, told):
-            continue
-        last_contact = since if told is None else _last_contact(run, reports[node, worker], since)
-        if event.time - last_contact < p.AttemptConfig("").patience:
+        if twice and not is_answered and event.time - last_contact < p.AttemptConfig("").patience:
             return broken(
                 f"ApplicationMaster {node} asked workers {worker} and {event.peer} to start the same task "
                 f"{twice[0]!r}. It must wait for {worker} to reply or time out before it asks another "

@@ -43,17 +43,6 @@ def _overdue_by(run: Run, entry: Entry) -> int:
     return int(entry.operation.think - timeouts.get(entry.client, TIMEOUT))
 
 
-def _has_queued(run: Run, entry: Entry) -> bool:
-    """Return whether a transaction is late only because its application runs one transaction at a time."""
-    ends = [
-        earlier.ended
-        for earlier in run.history.of_type(Transact)
-        if earlier.client == entry.client and earlier.call < entry.call and earlier.ended
-    ]
-    started = max(ends, default=0)
-    return started > writes_end_at(run.scenario) and (entry.ended or run.time) <= started + IN_TIME
-
-
 def _is_cut_short(run: Run, entry: Entry) -> bool:
     """Return whether the final read had less than its usual time, because minimizing has shortened the run."""
     return entry.client == READER and entry.began > writes_end_at(run.scenario) + IN_TIME
@@ -65,16 +54,12 @@ def nothing_hangs(run: Run) -> Verdict:
     by = f"by {deadline // MS} ms"
     is_fine = stated(run, "fine") or is_orderly(run)
     crashes = {str(e.node): e.id for e in run.trace.of(Kind.CRASH)}
-    is_busy = False
     for entry in run.history.of_type(Transact):
         if entry.ended is None and crashes.get(entry.client, 0) > entry.call:
             continue  # the operation was lost when its client crashed
-        is_late = entry.client != READER and (entry.ended or run.time) > deadline
-        if is_late and _has_queued(run, entry):
-            is_busy = True
-            continue
         if entry.ended is None and _is_cut_short(run, entry):
             continue
+        is_late = entry.client != READER and (entry.ended or run.time) > deadline
         if entry.ended is None or is_late:
             return late(
                 f"A client's transaction did not finish within {IN_TIME // MS} ms after the last fault "
@@ -108,7 +93,7 @@ def nothing_hangs(run: Run) -> Verdict:
                 expected="the reply Ok (committed)",
                 got=reply_to(entry),
             )
-    if is_busy or not is_all_there(run):
+    if not is_all_there(run):
         return kept()
     found = facts(run)
     for name, end in found.ends.items():
