@@ -69,8 +69,11 @@ AS_ANSWERED = (
 SAW_THE_END = (storage.LogOracle, "_ends_at", lambda self, end: setattr(self, "is_settled", True))
 FAST_ENOUGH = (commits, "_is_too_slow_to_stay_in_sync", lambda *_: False)
 BY_ID_ALONE = (log, "_exchange", lambda event: _exchange(event)[:3])
+ANY_REPLY_ANSWERS = (groups, "_is_answer", lambda reply, question: question is not None)
 
 ACQUITTED = (
+    # A deposed coordinator refuses a request from before a crash, whose ID the pending SyncGroup reuses.
+    ("refusal-for-the-life-before", "G3", "variant:reuses-request-ids", "CG-S2", ANY_REPLY_ANSWERS),
     # A fetch has the same ID as an earlier fetch in the other direction, and its reply announces a commit.
     ("same-id-in-both-directions", "E", "variant:counts-its-lives", "RL-S9", BY_ID_ALONE),
     # Two slow round trips exceed `lag_time`, so both followers leave the ISR long after the last fault.

@@ -14,7 +14,9 @@ from grading.lab4_transactions.xts import judges as xts
 from labs.lab4_transactions.xts import SetPeak
 from tests.labs.acquittal import assert_acquitted
 
-cluster = import_module("grading.lab4_transactions.logtx.cluster")  # a function hides its name
+# In each of these packages, the function `cluster` hides the module of that name.
+logtx = import_module("grading.lab4_transactions.logtx.cluster")
+twophase = import_module("grading.lab4_transactions.twophase.cluster")
 
 
 def was_asked_for_a_peak(run: Run) -> bool:
@@ -51,10 +53,16 @@ def test_a_correct_program_is_not_rejected(
     ("name", "excuse"),
     [
         # Each transaction is quick enough, but one application's queue outlasts the limit.
-        ("queued-behind-earlier-transactions", (cluster, "TURN", 0)),
+        ("queued-behind-earlier-transactions", (logtx, "TURN", 0)),
         # Minimizing has removed calls, so the run ends soon after the final read begins.
         ("final-read-in-a-shortened-run", (liveness, "_is_cut_short", lambda *_: False)),
     ],
 )
 def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, name, excuse):
     assert_acquitted(monkeypatch, name, "lab4", "F2", "variant:silent-when-busy", "TX-L1", excuse)
+
+
+def test_a_participant_has_time_to_abandon_work_that_arrives_after_the_last_reply(monkeypatch):
+    name, whose = "copy-of-work-after-the-last-reply", "variant:repeats-more-often"
+    excuse = (twophase, "work_delay", lambda scenario: 0)
+    assert_acquitted(monkeypatch, name, "lab4", "A", whose, "TX2-L1", excuse)

@@ -220,6 +220,12 @@ class RetriesAsOftenAsAllowed(Client):
             self.set_timer(Retry(number), min((duration - 4 * first) // 21, config.longest_wait))
 
 
+class Resend(Timer, frozen=True):
+    """Fires when a call of an earlier incarnation is due to be sent again."""
+
+    call: Call
+
+
 @variant()
 class ResendsAfterARestart(Client):
     """A client that persists its pending calls, and sends them once more under their old IDs after a restart.
@@ -233,8 +239,12 @@ class ResendsAfterARestart(Client):
         self.incarnation -= 1
         for path in [path for path in self.disk.files() if path.startswith("pending-")]:
             for call in self.disk.recover(path, Call):
-                self.send(self.config.front, call)
+                # Clients that restart together must not all resend at once.
+                self.set_timer(Resend(call), self.wait_after(1))
             self.disk.delete(path)
+
+    def on_resend(self, timer: Resend) -> None:
+        self.send(self.config.front, timer.call)
 
     def attempt(self, asked: PendingCall) -> None:
         number, add = asked.id.number, asked.add

@@ -11,6 +11,7 @@ from typing import Any
 
 from distlab.core import MS, Address
 from distlab.core.cluster import Cluster, Member
+from distlab.faults import Delay, Duplicate, Nth
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -44,6 +45,16 @@ def accounts(shape: dict[str, Any]) -> tuple[str, ...]:
     return tuple(f"{rm}/{letter}" for rm in names(shape, "rm", 2) for letter in letters)
 
 
+def work_delay(scenario: Scenario) -> int:
+    """Return the longest planned delay of a ``Work`` or its copy, which can take locks after the last reply."""
+    delays = [0]
+    for fault in scenario.plan.faults:
+        match fault.when, fault.do:
+            case Nth(message="" | "Work"), Delay(by=delay) | Duplicate(after=delay):
+                delays.append(delay)
+    return max(delays)
+
+
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
     """Return the stage for a scenario. It includes the ``Forger`` client only if a call needs it."""
     shape = scenario.shape
@@ -66,11 +77,12 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     if any(call.operation == "Forge" for call in scenario.calls):
         members["forger"] = Member(Forger, TellerConfig(tms), "application")
     last = max((call.at for call in scenario.calls), default=0)
+    settle = CLEAN_IN + work_delay(scenario)
     return Stage(
         cluster=Cluster(members),
         operations=OPERATIONS,
-        until=max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + CLEAN_IN + 10 * MS,
-        settle=CLEAN_IN,
+        until=max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + settle + 10 * MS,
+        settle=settle,
         roles=holders,
     )
 

@@ -27,6 +27,7 @@ from labs.lab2_log.groups import (
     ILLEGAL_GENERATION,
     LOADING,
     NONE,
+    NOT_COORDINATOR,
     UNKNOWN_MEMBER,
     CommitNow,
     FindCoordinator,
@@ -96,6 +97,15 @@ class Work(Struct):
     records: tuple[Any, ...]
     began: Event
     ended: Event | None = None
+
+
+def _is_answer(reply: Any, question: Any) -> bool:
+    """Return whether a reply completes the request that has its ID.
+
+    A reply to an earlier incarnation may have the same ID, and a request that is turned away may be retried.
+    """
+    is_turned_away = getattr(reply, "error", "") in (LOADING, NOT_COORDINATOR)
+    return _QUESTION.get(type(reply)) is type(question) and not is_turned_away
 
 
 class Facts:
@@ -255,7 +265,7 @@ class Facts:
         if not event.node.startswith("m"):
             return
         question = self._sent.get((life, getattr(what, "id", -1)))
-        if question is not None and getattr(what, "error", "") != LOADING:
+        if _is_answer(what, question):
             self._sent[life, what.id] = None  # any further reply to this request is a duplicate
         match what:
             case Joined(error=""):
