@@ -279,7 +279,8 @@ def prompt(kind: str) -> Judge:
         previous = None
         for view, event in node_steps(run):
             # The view has not changed since the previous event, so it is judged as of that event.
-            if previous and previous.node == event.node and previous.time < event.time:
+            # Pending work is also checked within an instant: if its resources are taken, its wait starts again.
+            if previous and previous.node == event.node and (since or previous.time < event.time):
                 due = {(what, e.id): None for k, what, e in _due(view, previous.time) if k == kind}
                 since = {key: since.get(key, previous.time) for key in due}
                 for (what, asked), time in since.items():
