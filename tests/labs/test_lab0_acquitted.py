@@ -65,3 +65,9 @@ def test_an_outcome_may_wait_for_a_sync_beyond_its_deadline(
         (costs, "_waited_for_a_sync", lambda *_: False),
     )
     assert_acquitted(monkeypatch, "deadline-behind-a-sync", "lab0", "B", whose, "RPC-L2", excuse)
+
+
+def test_a_client_that_crashes_while_it_syncs_an_outcome_has_not_missed_its_deadline(monkeypatch):
+    name, whose = "crash-while-the-outcome-is-synced", "variant:resends-after-a-restart"
+    excuse = (costs, "_crashed_in_a_sync", lambda *_: False)
+    assert_acquitted(monkeypatch, name, "lab0", "B", whose, "RPC-L2", excuse)

@@ -62,7 +62,15 @@ def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, 
     assert_acquitted(monkeypatch, name, "lab4", "F2", "variant:silent-when-busy", "TX-L1", excuse)
 
 
-def test_a_participant_has_time_to_abandon_work_that_arrives_after_the_last_reply(monkeypatch):
-    name, whose = "copy-of-work-after-the-last-reply", "variant:repeats-more-often"
-    excuse = (twophase, "work_delay", lambda scenario: 0)
+@pytest.mark.parametrize(
+    ("name", "whose"),
+    [
+        ("copy-of-work-after-the-last-reply", "variant:repeats-more-often"),
+        ("inquiry-lost-after-the-healing", "variant:holds-locks-as-long-as-allowed"),
+    ],
+)
+def test_a_participant_has_time_to_recover_from_a_fault_after_the_last_reply(
+    monkeypatch, name, whose
+):
+    excuse = (twophase, "late_faults", lambda scenario: 0)
     assert_acquitted(monkeypatch, name, "lab4", "A", whose, "TX2-L1", excuse)

@@ -13,8 +13,8 @@ from grading.lab4_transactions.twophase.cluster import (
     OPENING,
     accounts,
     holders,
+    late_faults,
     names,
-    work_delay,
 )
 from labs.lab4_transactions.databases import GatewayConfig, Interfere
 from labs.lab4_transactions.hosting import Dba, DbaConfig
@@ -45,7 +45,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     last = max((call.at for call in scenario.calls), default=0)
     # Abandoned work may get its locks at the end of its wait, and hold them until it is idle.
     clean_in = max(CLEAN_IN, lock_wait + idle + 100 * MS)
-    tail = clean_in + work_delay(scenario)
+    tail = clean_in + late_faults(scenario)
     until = max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + tail
     settle: int | None = tail
     if "look_at" in shape:  # end early, so that the probes show in-doubt and blocked transactions

@@ -14,6 +14,7 @@ from distlab.grade.scenario import Call, Scenario
 from distlab.grade.solution import Solution
 from distlab.grade.stability import healed_at
 from grading.lab4_transactions.logtx.fakes import Elect, KeeperConfig, LogKeeper
+from grading.lab4_transactions.shared.families import TIMED
 from labs.lab4_transactions.logtx import (
     MAX_EPOCH,
     GroupConfig,
@@ -81,9 +82,11 @@ def writes_end_at(scenario: Scenario) -> int:
     calls = [call for call in scenario.calls if call.client != READER]
     thinking = sum(call.arguments.get("think", 0) for call in calls)
     last_call = max((call.at for call in calls), default=0)
-    return healed_at(scenario, not_before=last_call) + thinking + _queueing(calls)
+    queueing = _queueing(calls) if TIMED in scenario.shape else 0
+    return healed_at(scenario, not_before=last_call) + thinking + queueing
 
 
 def _queueing(calls: list[Call]) -> int:
+    """Return the extra time for a drawn scenario, whose transactions may all begin at once."""
     queues = Counter(APPLICATIONS[call.client] for call in calls if call.client in APPLICATIONS)
     return TURN * max(0, max(queues.values(), default=0) - SHORT_QUEUE)

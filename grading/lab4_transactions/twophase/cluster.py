@@ -11,11 +11,12 @@ from typing import Any
 
 from distlab.core import MS, Address
 from distlab.core.cluster import Cluster, Member
-from distlab.faults import Delay, Duplicate, Nth
+from distlab.faults import Delay, Drop, Duplicate, Nth
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
+from grading.lab4_transactions.shared.families import TIMED
 from grading.lab4_transactions.twophase.fakes import Forge, Forger
 from labs.lab4_transactions.teller import Teller
 from labs.lab4_transactions.twophase import (
@@ -45,14 +46,20 @@ def accounts(shape: dict[str, Any]) -> tuple[str, ...]:
     return tuple(f"{rm}/{letter}" for rm in names(shape, "rm", 2) for letter in letters)
 
 
-def work_delay(scenario: Scenario) -> int:
-    """Return the longest planned delay of a ``Work`` or its copy, which can take locks after the last reply."""
-    delays = [0]
+def late_faults(scenario: Scenario) -> int:
+    """Return the extra time to clean up, because faults that count messages can strike after the last reply.
+
+    A late ``Work`` takes locks again, and a lost request may take ``CLEAN_IN`` to be repeated. A handwritten schedule
+    places its losses deliberately, so they add no time.
+    """
+    delays, losses = [0], set()
     for fault in scenario.plan.faults:
         match fault.when, fault.do:
             case Nth(message="" | "Work"), Delay(by=delay) | Duplicate(after=delay):
                 delays.append(delay)
-    return max(delays)
+            case Nth(message="Inquiry" | "Decision" | "Ack" as message, n=n), Drop() | Delay():
+                losses.add((message, n))
+    return max(delays) + CLEAN_IN * len(losses) * (TIMED in scenario.shape)
 
 
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
@@ -77,7 +84,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     if any(call.operation == "Forge" for call in scenario.calls):
         members["forger"] = Member(Forger, TellerConfig(tms), "application")
     last = max((call.at for call in scenario.calls), default=0)
-    settle = CLEAN_IN + work_delay(scenario)
+    settle = CLEAN_IN + late_faults(scenario)
     return Stage(
         cluster=Cluster(members),
         operations=OPERATIONS,

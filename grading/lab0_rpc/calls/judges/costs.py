@@ -226,6 +226,8 @@ def answered_in_time(run: Run) -> Verdict:
             for began, ended in disturbed[entry.client]
         ):
             continue
+        if entry.outcome is None and _crashed_in_a_sync(run, entry, deadline + SLACK):
+            continue
         if entry.outcome is None:
             return broken(
                 f"Client {entry.client} never reported an outcome for {change_of(entry.operation)}. Every "
@@ -272,6 +274,16 @@ def _waited_for_a_sync(run: Run, entry: Entry, since: int) -> bool:
     """
     begun = {e.id for e in run.trace.of(Kind.SYNC) if e.node == entry.client and e.time <= since}
     return any(e.cause in begun and e.time == entry.ended for e in run.trace.of(Kind.SYNCED))
+
+
+def _crashed_in_a_sync(run: Run, entry: Entry, since: int) -> bool:
+    """Return whether the client crashed during, or at the very end of, a sync that it had started by ``since``."""
+    crashes = (e for e in run.trace.of(Kind.CRASH) if e.node == entry.client and e.id > entry.call)
+    if (crash := next(crashes, None)) is None:
+        return False
+    finished = {e.cause for e in run.trace.of(Kind.SYNCED) if e.time < crash.time}
+    syncs = (e for e in run.trace.of(Kind.SYNC) if e.node == entry.client and e.id > entry.call)
+    return any(e.time <= since and e.id not in finished for e in syncs)
 
 
 def _waits_keep_their_limits(run: Run, disturbed: dict[str, list[tuple[int, int]]]) -> Verdict:
