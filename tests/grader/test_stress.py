@@ -30,12 +30,15 @@ def without_faults(number, code):
     return lambda random: generate(random).with_faults(())
 
 
-@pytest.mark.parametrize("part", [("0", "B"), ("3", "A"), ("6", "D1"), ("10", "C")], ids="".join)
+@pytest.mark.parametrize(
+    "part", [("0", "B"), ("3", "A"), ("4", "A"), ("6", "D1"), ("10", "C")], ids="".join
+)
 def test_a_stress_run_replays_exactly(part):
     part, solution, made = trials(*part, 25)
     for trial in made:
         replay = perform(part, solution, Scenario.from_json(trial.scenario.to_json())).run
         assert replay.trace.events == trial.run.trace.events
+        assert replay.time == trial.run.time
 
 
 @pytest.mark.parametrize(

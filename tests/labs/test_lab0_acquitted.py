@@ -5,8 +5,9 @@ from __future__ import annotations
 import pytest
 
 from distlab.core import MS
-from distlab.faults import Delay
+from distlab.faults import At, Crash, Delay, FailSync, Fault, Plan
 from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
 from distlab.grade.schedules import nth
 from distlab.grade.solution import load_lab, load_solution
 from grading.lab0_rpc.calls.facts import Requests
@@ -18,6 +19,7 @@ from labs.lab0_rpc.protocol import Add
 from tests.labs.acquittal import assert_acquitted
 
 NOTHING_WAITS_FOR_THE_DISK = (levels, "_cut_short", lambda _: set())
+SYNCS_ARE_INSTANT = (costs, "_after_syncs", lambda run, client, time: time)
 
 
 @pytest.mark.parametrize(
@@ -60,14 +62,27 @@ def test_an_answer_may_come_while_unknown_waits_to_be_reported(name: str) -> Non
 def test_an_outcome_may_wait_for_a_sync_beyond_its_deadline(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    whose, excuse = (
-        "variant:syncs-before-each-attempt",
-        (costs, "_waited_for_a_sync", lambda *_: False),
-    )
+    whose, excuse = "variant:syncs-before-each-attempt", SYNCS_ARE_INSTANT
     assert_acquitted(monkeypatch, "deadline-behind-a-sync", "lab0", "B", whose, "RPC-L2", excuse)
 
 
-def test_a_client_that_crashes_while_it_syncs_an_outcome_has_not_missed_its_deadline(monkeypatch):
-    name, whose = "crash-while-the-outcome-is-synced", "variant:resends-after-a-restart"
-    excuse = (costs, "_crashed_in_a_sync", lambda *_: False)
-    assert_acquitted(monkeypatch, name, "lab0", "B", whose, "RPC-L2", excuse)
+@pytest.mark.parametrize(
+    "name", ["crash-while-the-outcome-is-synced", "pause-while-the-outcome-is-synced"]
+)
+def test_a_client_that_is_interrupted_while_it_syncs_has_not_missed_its_deadline(monkeypatch, name):
+    whose = "variant:resends-after-a-restart"
+    assert_acquitted(monkeypatch, name, "lab0", "B", whose, "RPC-L2", SYNCS_ARE_INSTANT)
+
+
+def test_a_sync_that_failed_before_the_deadline_does_not_excuse_a_missing_outcome(monkeypatch):
+    lab = load_lab("lab0")
+    part = lab.part("B")
+    solution = load_solution(lab, part, "variant:resends-after-a-restart")
+    monkeypatch.setattr(solution.module("client").Client, "on_sync_failed", lambda *_: None)
+    plan = Plan(
+        (Fault(At(12 * MS), FailSync("c0")), Fault(At(2_900 * MS), Crash("c0"))), 3_000 * MS
+    )
+    scenario = Scenario((add(0, "c0", "a", 1),), plan, shape={"clients": 1, "servers": 1})
+    run = perform(part, solution, scenario).run
+    assert run is not None
+    assert "never reported an outcome" in costs.answered_in_time(run).reason

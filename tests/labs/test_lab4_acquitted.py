@@ -5,18 +5,23 @@ from __future__ import annotations
 from importlib import import_module
 from typing import Any
 
+import msgspec
 import pytest
 
+from distlab.cli.play.playback import Playback
 from distlab.grade.lab import Run
+from distlab.grade.runs.perform import perform
+from distlab.grade.scenario import Scenario
+from distlab.grade.solution import load_lab, load_solution
+from distlab.sim import Simulation
 from grading.lab4_transactions.logtx.judges import liveness
 from grading.lab4_transactions.saga import judges as saga
 from grading.lab4_transactions.xts import judges as xts
 from labs.lab4_transactions.xts import SetPeak
-from tests.labs.acquittal import assert_acquitted
+from tests.labs.acquittal import SCENARIOS, assert_acquitted
 
-# In each of these packages, the function `cluster` hides the module of that name.
+# In this package, the function `cluster` hides the module of that name.
 logtx = import_module("grading.lab4_transactions.logtx.cluster")
-twophase = import_module("grading.lab4_transactions.twophase.cluster")
 
 
 def was_asked_for_a_peak(run: Run) -> bool:
@@ -72,5 +77,19 @@ def test_a_coordinator_is_not_blamed_for_time_that_it_did_not_have(monkeypatch, 
 def test_a_participant_has_time_to_recover_from_a_fault_after_the_last_reply(
     monkeypatch, name, whose
 ):
-    excuse = (twophase, "late_faults", lambda scenario: 0)
+    excuse = (Simulation, "_outlast", lambda self, time: None)
     assert_acquitted(monkeypatch, name, "lab4", "A", whose, "TX2-L1", excuse)
+
+
+@pytest.mark.parametrize("stride", [1_000, 60_000_000])
+def test_the_playground_continues_after_a_late_fault_as_long_as_the_grader(stride):
+    lab = load_lab("lab4")
+    part = lab.part("A")
+    solution = load_solution(lab, part, "variant:holds-locks-as-long-as-allowed")
+    scenario = Scenario.from_json(msgspec.json.encode(SCENARIOS["inquiry-lost-after-the-healing"]))
+    playback = Playback(part.cluster(solution, scenario), scenario)
+    while not playback.has_ended:
+        wanted = playback.time + stride
+        playback.advance(wanted)
+        assert playback.time == min(wanted, playback.ends_at)
+    assert playback.time == perform(part, solution, scenario).run.time

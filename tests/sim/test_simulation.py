@@ -7,7 +7,7 @@ import pytest
 from distlab.core import MS, SECOND, Address, Level, Node
 from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import ScenarioError
-from distlab.faults import At, Crash, Fault, Pause
+from distlab.faults import At, Crash, Delay, Drop, Duplicate, Fault, Nth, Pause
 from distlab.sim import Runaway, Simulation
 from distlab.trace import EVERYTHING, NOTICED, Kind
 from tests.sim.puppets import Alarm, Do, Note, Puppet, events, play, stage
@@ -55,6 +55,30 @@ def test_a_run_that_may_settle_ends_after_the_last_answer_and_the_healing() -> N
     healed = stage((10 * MS, "a", lambda me: None), heal_at=300 * MS)
     healed.run(100 * SECOND, settle=5 * MS)
     assert healed.time == 305 * MS
+
+
+@pytest.mark.parametrize(
+    ("n", "action", "ends_at"),
+    [
+        (1, Drop(), 140 * MS),
+        (1, Delay(500 * MS), 641 * MS),
+        (1, Duplicate(300 * MS), 441 * MS),
+        (2, Delay(500 * MS), 110 * MS),  # there is no second message
+    ],
+)
+def test_a_run_can_outlast_a_fault_that_strikes_after_the_last_answer(n, action, ends_at):
+    class Late(Puppet):
+        def on_alarm(self, alarm: Alarm) -> None:
+            self.send(Address("b"), Note(1))
+
+    def end(**options):
+        call = (10 * MS, "a", lambda me: me.set_timer(Alarm(), 30 * MS))
+        sim = stage(call, program=Late, faults=[Fault(Nth("a", "b", n), action)], **options)
+        sim.run(200 * MS, settle=100 * MS)
+        return sim.time
+
+    assert end() == 110 * MS
+    assert end(outlasts_message_faults=True) == ends_at
 
 
 def test_a_call_to_a_client_that_is_down_never_happens() -> None:

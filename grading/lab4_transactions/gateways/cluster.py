@@ -13,7 +13,6 @@ from grading.lab4_transactions.twophase.cluster import (
     OPENING,
     accounts,
     holders,
-    late_faults,
     names,
 )
 from labs.lab4_transactions.databases import GatewayConfig, Interfere
@@ -45,9 +44,8 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     last = max((call.at for call in scenario.calls), default=0)
     # Abandoned work may get its locks at the end of its wait, and hold them until it is idle.
     clean_in = max(CLEAN_IN, lock_wait + idle + 100 * MS)
-    tail = clean_in + late_faults(scenario)
-    until = max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + tail
-    settle: int | None = tail
+    until = max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + clean_in
+    settle: int | None = clean_in
     if "look_at" in shape:  # end early, so that the probes show in-doubt and blocked transactions
         until, settle = shape["look_at"] * MS, None
     return Stage(
@@ -55,6 +53,7 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
         operations=(Transact, Interfere),
         until=until,
         settle=settle,
+        outlasts_message_faults=True,
         roles=holders,
         notes={"clean_in": clean_in},
     )

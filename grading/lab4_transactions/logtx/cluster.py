@@ -10,7 +10,7 @@ from collections import Counter
 from distlab.core import MS, SECOND
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.lab import Stage
-from distlab.grade.scenario import Call, Scenario
+from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grade.stability import healed_at
 from grading.lab4_transactions.logtx.fakes import Elect, KeeperConfig, LogKeeper
@@ -82,11 +82,12 @@ def writes_end_at(scenario: Scenario) -> int:
     calls = [call for call in scenario.calls if call.client != READER]
     thinking = sum(call.arguments.get("think", 0) for call in calls)
     last_call = max((call.at for call in calls), default=0)
-    queueing = _queueing(calls) if TIMED in scenario.shape else 0
-    return healed_at(scenario, not_before=last_call) + thinking + queueing
+    return healed_at(scenario, not_before=last_call) + thinking + queueing(scenario)
 
 
-def _queueing(calls: list[Call]) -> int:
+def queueing(scenario: Scenario) -> int:
     """Return the extra time for a drawn scenario, whose transactions may all begin at once."""
-    queues = Counter(APPLICATIONS[call.client] for call in calls if call.client in APPLICATIONS)
+    if TIMED not in scenario.shape:
+        return 0
+    queues = Counter(APPLICATIONS[c.client] for c in scenario.calls if c.client in APPLICATIONS)
     return TURN * max(0, max(queues.values(), default=0) - SHORT_QUEUE)

@@ -11,12 +11,10 @@ from typing import Any
 
 from distlab.core import MS, Address
 from distlab.core.cluster import Cluster, Member
-from distlab.faults import Delay, Drop, Duplicate, Nth
 from distlab.grade.lab import Stage
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.sim import Simulation
-from grading.lab4_transactions.shared.families import TIMED
 from grading.lab4_transactions.twophase.fakes import Forge, Forger
 from labs.lab4_transactions.teller import Teller
 from labs.lab4_transactions.twophase import (
@@ -46,22 +44,6 @@ def accounts(shape: dict[str, Any]) -> tuple[str, ...]:
     return tuple(f"{rm}/{letter}" for rm in names(shape, "rm", 2) for letter in letters)
 
 
-def late_faults(scenario: Scenario) -> int:
-    """Return the extra time to clean up, because faults that count messages can strike after the last reply.
-
-    A late ``Work`` takes locks again, and a lost request may take ``CLEAN_IN`` to be repeated. A handwritten schedule
-    places its losses deliberately, so they add no time.
-    """
-    delays, losses = [0], set()
-    for fault in scenario.plan.faults:
-        match fault.when, fault.do:
-            case Nth(message="" | "Work"), Delay(by=delay) | Duplicate(after=delay):
-                delays.append(delay)
-            case Nth(message="Inquiry" | "Decision" | "Ack" as message, n=n), Drop() | Delay():
-                losses.add((message, n))
-    return max(delays) + CLEAN_IN * len(losses) * (TIMED in scenario.shape)
-
-
 def cluster(solution: Solution, scenario: Scenario) -> Stage:
     """Return the stage for a scenario. It includes the ``Forger`` client only if a call needs it."""
     shape = scenario.shape
@@ -84,12 +66,12 @@ def cluster(solution: Solution, scenario: Scenario) -> Stage:
     if any(call.operation == "Forge" for call in scenario.calls):
         members["forger"] = Member(Forger, TellerConfig(tms), "application")
     last = max((call.at for call in scenario.calls), default=0)
-    settle = CLEAN_IN + late_faults(scenario)
     return Stage(
         cluster=Cluster(members),
         operations=OPERATIONS,
-        until=max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + settle + 10 * MS,
-        settle=settle,
+        until=max(scenario.plan.heal_at or 0, last) + ANSWERED_IN + CLEAN_IN + 10 * MS,
+        settle=CLEAN_IN,
+        outlasts_message_faults=True,
         roles=holders,
     )
 

@@ -261,6 +261,11 @@ class Stage(Struct, frozen=True, kw_only=True):
     """A function that receives the simulation before it starts. It must not change the run."""
     ignored_faults: tuple[type, ...] = ()
     """The classes of planned faults that mean nothing to this solution, as a stalled thread does to a node."""
+    outlasts_message_faults: bool = False
+    """Whether the run continues for ``settle`` after each planned fault of a message, even beyond ``until``.
+
+    Such a fault counts messages, so it can strike after the plan has healed and the last operation has ended.
+    """
 
 
 class Target(Struct, frozen=True, kw_only=True):

@@ -221,12 +221,10 @@ def answered_in_time(run: Run) -> Verdict:
     heal = stable_from(run)
     for entry in run.history.of_type(Add):
         deadline = entry.began + _time_given(run, entry)
-        if any(
-            began <= deadline + SLACK and entry.began <= ended
-            for began, ended in disturbed[entry.client]
-        ):
-            continue
-        if entry.outcome is None and _crashed_in_a_sync(run, entry, deadline + SLACK):
+        limit = deadline + SLACK
+        if entry.ended is None or entry.ended > limit:
+            limit = _after_syncs(run, entry.client, limit)
+        if any(began <= limit and entry.began <= ended for began, ended in disturbed[entry.client]):
             continue
         if entry.outcome is None:
             return broken(
@@ -237,7 +235,7 @@ def answered_in_time(run: Run) -> Verdict:
                 got="no outcome",
             )
         assert entry.ended is not None
-        if entry.ended > deadline + SLACK and not _waited_for_a_sync(run, entry, deadline + SLACK):
+        if entry.ended > limit:
             return broken(
                 f"Client {entry.client} reported the outcome of {change_of(entry.operation)} after the "
                 "operation's deadline.",
@@ -268,22 +266,22 @@ def answered_in_time(run: Run) -> Verdict:
     return _waits_keep_their_limits(run, disturbed)
 
 
-def _waited_for_a_sync(run: Run, entry: Entry, since: int) -> bool:
-    """Return whether the operation's outcome was delayed by a sync that the client had started by the time
-    ``since``.
+def _after_syncs(run: Run, client: str, time: int) -> int:
+    """Return when the syncs end that the client is waiting for at ``time``, or ``time`` if there are none.
+
+    A sync ends when it succeeds or fails, or when the client crashes.
     """
-    begun = {e.id for e in run.trace.of(Kind.SYNC) if e.node == entry.client and e.time <= since}
-    return any(e.cause in begun and e.time == entry.ended for e in run.trace.of(Kind.SYNCED))
-
-
-def _crashed_in_a_sync(run: Run, entry: Entry, since: int) -> bool:
-    """Return whether the client crashed during, or at the very end of, a sync that it had started by ``since``."""
-    crashes = (e for e in run.trace.of(Kind.CRASH) if e.node == entry.client and e.id > entry.call)
-    if (crash := next(crashes, None)) is None:
-        return False
-    finished = {e.cause for e in run.trace.of(Kind.SYNCED) if e.time < crash.time}
-    syncs = (e for e in run.trace.of(Kind.SYNC) if e.node == entry.client and e.id > entry.call)
-    return any(e.time <= since and e.id not in finished for e in syncs)
+    pending: set[int] = set()
+    latest = time
+    for event in run.trace.of(Kind.SYNC, Kind.SYNCED, Kind.SYNC_FAILED, Kind.CRASH):
+        if event.node != client:
+            continue
+        if event.kind == Kind.SYNC and event.time <= time:
+            pending.add(event.id)
+        elif ended := pending & (pending if event.kind == Kind.CRASH else {event.cause}):
+            pending -= ended
+            latest = max(latest, event.time)
+    return latest
 
 
 def _waits_keep_their_limits(run: Run, disturbed: dict[str, list[tuple[int, int]]]) -> Verdict:

@@ -10,7 +10,13 @@ from distlab.grade.facts import stated
 from distlab.grade.lab import Run
 from distlab.grade.narrator import counted
 from distlab.trace import Kind
-from grading.lab4_transactions.logtx.cluster import IN_TIME, READER, TIMEOUT, writes_end_at
+from grading.lab4_transactions.logtx.cluster import (
+    IN_TIME,
+    READER,
+    TIMEOUT,
+    queueing,
+    writes_end_at,
+)
 from grading.lab4_transactions.logtx.facts import facts, is_all_there
 from grading.lab4_transactions.logtx.judges.safety import end_of, shown
 from grading.lab4_transactions.shared import conditions
@@ -61,8 +67,9 @@ def nothing_hangs(run: Run) -> Verdict:
             continue
         is_late = entry.client != READER and (entry.ended or run.time) > deadline
         if entry.ended is None or is_late:
+            allowed = IN_TIME + queueing(run.scenario)
             return late(
-                f"A client's transaction did not finish within {IN_TIME // MS} ms after the last fault "
+                f"A client's transaction did not finish within {allowed // MS} ms after the last fault "
                 "and the last write request.",
                 entry,
                 deadline,

@@ -41,8 +41,10 @@ class Playback(Simulation):
             roles=stage.roles,
             event_limit=stage.event_limit,
             fill_in=stage.fill_in,
+            outlasts_message_faults=stage.outlasts_message_faults,
         )
         self.stage, self.scenario, self.ends_at = stage, scenario, stage.until
+        self._pause_at = 0
         if stage.observe is not None:
             stage.observe(self)
         self.significance = Significance()
@@ -63,11 +65,18 @@ class Playback(Simulation):
             settled = max(self.time, self.injector.over_at) + self.stage.settle
             self.ends_at = min(self.ends_at, settled)
 
+    def _outlast(self, time: int) -> None:
+        super()._outlast(time)
+        self._until = min(self._until, self._pause_at)
+        if self.stage.settle is not None:
+            self.ends_at = max(self.ends_at, time + self.stage.settle)
+
     @property
     def has_ended(self) -> bool:
         return self.time >= self.ends_at
 
     def advance(self, time: int) -> None:
+        self._pause_at = time
         self.run(min(time, self.ends_at), settle=self.stage.settle)
 
     def step(self) -> list[Event]:

@@ -275,7 +275,7 @@ class Session:
         assert self._part.cluster is not None
         if self._problem is not None:
             return time <= playback.time
-        if time <= playback.stage.until:
+        if time <= max(playback.stage.until, playback.ends_at):
             return True
         with self._solution.limited():
             return time <= self._part.cluster(self._solution, edited).until

@@ -194,6 +194,7 @@ def set_up(stage: Stage, scenario: Scenario, record: frozenset[str]) -> Simulati
         roles=stage.roles,
         event_limit=stage.event_limit,
         fill_in=stage.fill_in,
+        outlasts_message_faults=stage.outlasts_message_faults,
     )
     if stage.observe is not None:
         stage.observe(simulation)
