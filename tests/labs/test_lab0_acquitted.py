@@ -86,3 +86,24 @@ def test_a_sync_that_failed_before_the_deadline_does_not_excuse_a_missing_outcom
     run = perform(part, solution, scenario).run
     assert run is not None
     assert "never reported an outcome" in costs.answered_in_time(run).reason
+
+
+def test_a_sync_of_an_earlier_incarnation_does_not_excuse_a_missing_outcome(monkeypatch):
+    lab = load_lab("lab0")
+    part = lab.part("B")
+    solution = load_solution(lab, part, "variant:resends-after-a-restart")
+    client = solution.module("client").Client
+    start = client.on_start
+
+    def start_with_another_sync(self):
+        start(self)
+        self.disk.sync("/")
+
+    monkeypatch.setattr(client, "on_start", start_with_another_sync)
+    monkeypatch.setattr(client, "settle", lambda *_: None)
+    # The failure of the first sync stops the client while the second is pending.
+    plan = Plan((Fault(At(MS), FailSync("c0")), Fault(At(4_000 * MS), Crash("c0"))), 100 * MS)
+    scenario = Scenario((add(500, "c0", "a", 1),), plan, shape={"clients": 1, "servers": 1})
+    run = perform(part, solution, scenario).run
+    assert run is not None
+    assert "never reported an outcome" in costs.answered_in_time(run).reason

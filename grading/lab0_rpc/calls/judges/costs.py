@@ -269,16 +269,18 @@ def answered_in_time(run: Run) -> Verdict:
 def _after_syncs(run: Run, client: str, time: int) -> int:
     """Return when the syncs end that the client is waiting for at ``time``, or ``time`` if there are none.
 
-    A sync ends when it succeeds or fails, or when the client crashes.
+    A sync ends when it succeeds or fails, or when the client crashes or stops.
     """
     pending: set[int] = set()
     latest = time
-    for event in run.trace.of(Kind.SYNC, Kind.SYNCED, Kind.SYNC_FAILED, Kind.CRASH):
+    exits = (Kind.CRASH, Kind.STOP)
+    for event in run.trace.of(Kind.SYNC, Kind.SYNCED, Kind.SYNC_FAILED, *exits):
         if event.node != client:
             continue
-        if event.kind == Kind.SYNC and event.time <= time:
-            pending.add(event.id)
-        elif ended := pending & (pending if event.kind == Kind.CRASH else {event.cause}):
+        if event.kind == Kind.SYNC:
+            if event.time <= time:
+                pending.add(event.id)
+        elif ended := {sync for sync in pending if event.kind in exits or sync == event.cause}:
             pending -= ended
             latest = max(latest, event.time)
     return latest
