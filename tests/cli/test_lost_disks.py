@@ -88,6 +88,16 @@ def cases():
         yield pytest.param(node, damage, ending, id=name, marks=marks)
 
 
+def is_copied(system, target):
+    """Try to copy a frozen system. A process stops only after its current system call, which may delete a file."""
+    shutil.rmtree(target, ignore_errors=True)
+    try:
+        system.copy_to(target)
+    except shutil.Error:
+        return False
+    return True
+
+
 @pytest.fixture(scope="module")
 def history(tmp_path_factory):
     """Run each system once for each ending, and keep its files from the middle and from the end of that run."""
@@ -98,7 +108,7 @@ def history(tmp_path_factory):
             system.start()
             system.add()
             with system.frozen():
-                system.copy_to(system.folder / "older")
+                until(lambda: is_copied(system, system.folder / "older"))
             system.add()
             getattr(system, ENDINGS[ending])()
         return system
