@@ -13,6 +13,7 @@ import pytest
 from distlab.check import Verdict
 from distlab.core.errors import HarnessBug
 from distlab.grade.costs import CostTest, count
+from distlab.grade.lab import UnitTest
 from distlab.grade.limits.cpu_limit import RUN_LIMIT
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import lab_names, load_lab, load_solution
@@ -126,12 +127,11 @@ def test_a_unit_test_that_runs_code_next_to_the_program_can_fail_in_the_sandbox(
     ].is_broken
 
 
-@pytest.mark.parametrize("code", "BD")
-def test_a_speed_test_gives_a_sandboxed_program_little_extra_time(code: str) -> None:
+def test_a_timed_test_gives_a_sandboxed_program_little_extra_time() -> None:
     lab = load_lab("lab3")
-    unit_test, *_ = next(one.unit_tests for one in lab.part(code).promises if one.code == "SC-L4")
-    with closing(load_sandboxed(lab, lab.part(code), "reference")) as solution:
-        assert solution.unit_test_limit(unit_test) < 2 * RUN_LIMIT
+    timed = UnitTest("an instructor's test of speed", print, is_timed=True)
+    with closing(load_sandboxed(lab, lab.part("B"), "reference")) as solution:
+        assert solution.unit_test_limit(timed) < 2 * RUN_LIMIT
 
 
 def test_a_unit_test_cannot_silently_subclass_a_sandboxed_program() -> None:

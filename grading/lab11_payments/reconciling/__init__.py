@@ -19,7 +19,13 @@ PART = Part(
             "differences",
             unit_tests=(
                 unit_test("one day", tests.finds_the_differences_of_a_day, "reconcile"),
-                unit_test("50,000 bookings", tests.handles_a_long_day, "reconcile", is_timed=True),
+                unit_test("1,000 bookings", tests.compares_few_pairs, "reconcile"),
+                unit_test(
+                    "50,000 bookings",
+                    tests.handles_a_long_day,
+                    "reconcile",
+                    most_lines=50_000 * tests.MOST_LINES,
+                ),
             ),
         ),
         Promise(

@@ -18,6 +18,17 @@ def keeps_one_booking_per_key(bookings):
     return defaultdict(list, {booking.key: [booking] for booking in bookings})
 
 
+@mutant("PAY-S7", replaces="reconcile:_by_key", kind="cost")
+def searches_a_list_for_each_key(bookings):
+    """The keys seen so far are kept in a list, so each booking is compared with all earlier ones."""
+    keys, found = [], defaultdict(list)
+    for booking in bookings:
+        if booking.key not in keys:
+            keys.append(booking.key)
+        found[booking.key].append(booking)
+    return found
+
+
 @mutant("PAY-S7", replaces="reconcile:_cause")
 def ignores_bookings_that_only_the_bank_has(journal, statement):
     """Only the journal's bookings are looked up in the statement, so a charge without a payment goes unnoticed."""

@@ -7,6 +7,7 @@ from collections import Counter
 from hypothesis import strategies as st
 
 from distlab.grade.laws import law
+from distlab.grade.limits.meters import comparisons
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
 from grading.lab11_payments.reconciling.model import (
@@ -19,6 +20,8 @@ from labs.lab11_payments.books import Booking, Books, Cause, Day, Difference
 
 LONG_DAY, SHORT_DAY = 100, 4
 WINDOWS = (1, 0, 2, 4, 5, 9)
+MOST_COMPARISONS, MOST_LINES = 100, 400
+"""The comparisons of keys and the executed lines that each booking of a long day may cost."""
 
 
 def _bookings(bookings: tuple[Booking, ...]) -> str:
@@ -82,14 +85,33 @@ def finds_the_differences_of_a_day(solution: Solution) -> None:
     check()
 
 
-def handles_a_long_day(solution: Solution) -> None:
-    amounts = {f"k{n}": 101 if n % 10_000 == 7 else 100 for n in range(50_000)}
+def _long_day(bookings: int) -> tuple[Day, Books]:
+    """Return a day on which both sides have this many bookings, and the correct books after it."""
+    amounts = {f"k{n}": 101 if n % 10_000 == 7 else 100 for n in range(bookings)}
     journal = tuple(Booking(key, 100, 50) for key in amounts)
     statement = tuple(Booking(key, amounts[key], 51) for key in reversed(amounts))
     wrong = [Difference(key, Cause.WRONG_AMOUNT, 1) for key in amounts if amounts[key] != 100]
+    return Day(LONG_DAY, journal, statement), Books(LONG_DAY, tuple(wrong))
+
+
+def compares_few_pairs(solution: Solution) -> None:
+    bookings = 1_000
+    day, _ = _long_day(bookings)
+    module = solution.module("reconcile").__name__
+    count = solution.beside(comparisons)(module, "reconcile", Books(), day, 10)
+    require(
+        count <= MOST_COMPARISONS * bookings,
+        f"reconcile compares too many pairs of keys on a day with {bookings:,} bookings. "
+        "A test such as `key in a_list` compares the key with every element.",
+        f"at most {MOST_COMPARISONS * bookings:,} comparisons",
+        f"{count:,} comparisons",
+    )
+
+
+def handles_a_long_day(solution: Solution) -> None:
+    day, wanted = _long_day(50_000)
     steps = list[str]()
-    books = _reconciled(solution, Books(), Day(LONG_DAY, journal, statement), 10, steps)
-    _compare_books(books, Books(LONG_DAY, tuple(wrong)), steps)
+    _compare_books(_reconciled(solution, Books(), day, 10, steps), wanted, steps)
 
 
 def _check_short_days(solution: Solution, examples: int, repeats: bool) -> None:

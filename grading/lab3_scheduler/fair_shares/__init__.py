@@ -108,14 +108,15 @@ PART_B = Part(
         ),
         Promise(
             "SC-L4",
-            "The scheduler must be fast enough to fill 200 nodes with containers within the time limit.",
+            f"The scheduler must fill {unit_tests.NODES} nodes with containers in at most "
+            f"{unit_tests.MOST_LINES:,} executed lines.",
             3,
             "in-time",
             unit_tests=(
                 unit_test(
                     f"{unit_tests.NODES} nodes, {unit_tests.APPS} applications",
                     unit_tests.many,
-                    is_timed=True,
+                    most_lines=unit_tests.MOST_LINES,
                 ),
                 under_load("B", CLUSTER, load, free=TIDIED_LATER),
             ),

@@ -209,13 +209,13 @@ def one_node(solution: Solution, **more: Any) -> Any:
     return scheduler
 
 
-NODES, APPS = 200, 100
+NODES, APPS = 100, 50
+MOST_LINES = 20_000_000
+"""The lines that a scheduler may execute in each test of SC-L4. Our solutions need at most a fifth of them."""
 
 
 def many(solution: Solution) -> None:
-    """The scheduler must fill 200 nodes within the time limit, which rules out recomputing all usage for every
-    grant.
-    """
+    """Fill a cluster. The limit on lines rules out a pass over all containers for each application and grant."""
     queues = (Queue("root"), *(Queue(f"queue {n}", "root") for n in range(10)))
     scheduler = solution.module("fair").FairScheduler(queues)
     for n in range(NODES):

@@ -9,6 +9,7 @@ from grading.lab3_scheduler import failure_models
 from grading.lab3_scheduler.fair_shares.cluster import cluster_with
 from grading.lab3_scheduler.fair_shares.generate import SMALLER
 from grading.lab3_scheduler.fair_shares.judges.replay import OracleJudges
+from grading.lab3_scheduler.fair_shares.unit_tests import MOST_LINES
 from grading.lab3_scheduler.gangs import unit_tests
 from grading.lab3_scheduler.gangs.generate import draw
 from grading.lab3_scheduler.gangs.judges import GangOracle
@@ -91,16 +92,19 @@ PART_D = Part(
         ),
         Promise(
             "SC-L4",
-            "The scheduler must place 24,000 containers on 6,000 nodes within the time limit.",
+            f"The scheduler must place {unit_tests.CONTAINERS:,} containers on {unit_tests.NODES:,} nodes "
+            f"in at most {MOST_LINES:,} executed lines.",
             3,
             "many-nodes",
             unit_tests=(
                 unit_test(
                     f"{unit_tests.CONTAINERS} containers, {unit_tests.NODES} nodes",
                     unit_tests.many,
-                    is_timed=True,
+                    most_lines=MOST_LINES,
                 ),
-                unit_test("a gang that fits nowhere", unit_tests.no_way_at_all),
+                unit_test(
+                    "a gang that fits nowhere", unit_tests.no_way_at_all, most_lines=MOST_LINES
+                ),
                 under_load("D", CLUSTER, load),
             ),
         ),

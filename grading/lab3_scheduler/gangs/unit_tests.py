@@ -99,9 +99,7 @@ def two_gangs(solution: Solution) -> None:
 
 
 def no_way_at_all(solution: Solution) -> None:
-    """The search for a gang that cannot fit must end in time. With 21 members and 20 nodes, there are 20!
-    assignments to try.
-    """
+    """The search for a gang that cannot fit must be bounded. With 21 members and 20 nodes, it has 20! assignments."""
     packing = floor(solution, *[Resources(100 + n, 100 + n) for n in range(20)])
     packing.ask("app", [Ask(Resources(61 + n, 61 + n), gang="g") for n in range(21)])
     packing.ask("app", [Ask(Resources(1, 1))])
@@ -115,13 +113,11 @@ def no_way_at_all(solution: Solution) -> None:
     )
 
 
-NODES, CONTAINERS = 6_000, 24_000
+NODES, CONTAINERS = 3_000, 12_000
 
 
 def many(solution: Solution) -> None:
-    """The scheduler must place 24,000 containers within the time limit, which rules out scanning all nodes for each
-    one.
-    """
+    """Place many containers. The limit on lines rules out a pass over all nodes for each container."""
     packing = floor(solution, *[Resources(64, 32)] * NODES)
     shapes = [Resources(8, 4), Resources(4, 8), Resources(16, 8), Resources(6, 5)]
     packing.ask(

@@ -22,7 +22,7 @@ from itertools import chain
 from pathlib import Path
 from random import Random
 from types import MappingProxyType, ModuleType
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, cast
 
 from msgspec import Struct
 from msgspec.structs import force_setattr, replace
@@ -37,7 +37,7 @@ from distlab.explore import Scope
 from distlab.grade.failure_model import FailureModel
 from distlab.grade.fault_kinds import FaultKind
 from distlab.grade.limits import meters
-from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
+from distlab.grade.limits.cpu_limit import COUNTED_LIMIT, RUN_LIMIT, processor_time
 from distlab.grade.problems import Problem, State
 from distlab.grade.project.frames import locator
 from distlab.grade.project.layout import TUTORIAL, root
@@ -143,11 +143,16 @@ class UnitTest(Struct, frozen=True):
     module: str = ""
     """The module under test, which is shown with a failure. It is empty if the test covers several modules."""
     is_timed: bool = False
-    """Whether the time limit is used to test speed. Such a test must make few calls, because sandboxed calls are
-    slow.
-    """
+    """Whether the time limit is used to test speed. Prefer ``most_lines``, which is the same on every machine."""
     is_search: bool = False
     """Whether the test searches like a stage. It then runs after the schedules, whose failures are easier to read."""
+    most_lines: int = 0
+    """The number of lines that the program may execute in a test of speed, or 0 in any other test."""
+
+    @property
+    def is_of_speed(self) -> bool:
+        """Whether a slow program makes this test take seconds, so that explanations must not repeat it."""
+        return self.is_timed or self.most_lines > 0
 
 
 class SystemTest(Struct, frozen=True):
@@ -678,7 +683,12 @@ class Solution:
 
     def unit_test_limit(self, unit_test: UnitTest) -> float:
         """Return the CPU time limit for this unit test, in seconds."""
-        return RUN_LIMIT
+        return COUNTED_LIMIT if unit_test.most_lines else RUN_LIMIT
+
+    def limit_lines(self, most: int) -> meters.LimitedLines:
+        """Start to count the lines that the program executes, and stop the program after ``most`` of them."""
+        limit = self.beside(meters.LimitedLines)
+        return cast(meters.LimitedLines, limit(tuple(map(str, self.folders)), most))
 
     def locator(self) -> Callable[[], Calls]:
         """Return a function that captures the solution's stack frames for the current effect or log line.

@@ -28,6 +28,7 @@ In a lab the node comes from the solution: ``Bench(solution.module("counter").Co
 
 from __future__ import annotations
 
+import contextlib
 import inspect
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
@@ -44,6 +45,7 @@ from distlab.grade.lab import UnitTest
 from distlab.grade.limits.cpu_limit import next_input as next_input
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.runs.recorded import NotRecorded
+from distlab.grade.runs.sandbox_errors import IsolationBroken
 from distlab.grade.runs.turns import STORY as STORY
 from distlab.grade.runs.turns import Turn, decoded, telling_story
 from distlab.grade.solution import Solution
@@ -130,17 +132,19 @@ def unit_test(
     *,
     is_timed: bool = False,
     is_search: bool = False,
+    most_lines: int = 0,
 ) -> UnitTest:
     """Return a unit test that fails if ``check`` raises :class:`Wrong`.
 
     A failure is attributed to ``module``. With a ``code``, the test reports only violations of that promise,
-    because the other promises have their own tests.
+    because the other promises have their own tests. With ``most_lines``, it also fails if the program executes more
+    lines than that.
     """
 
     def checked(solution: Solution) -> Verdict:
         Bench.latest = None
         try:
-            verdict = check(solution)
+            verdict = _within_lines(most_lines, check, solution) if most_lines else check(solution)
             return kept() if verdict is None else verdict
         except Wrong as wrong:
             is_anothers = code and wrong.code not in ("", code)
@@ -148,7 +152,22 @@ def unit_test(
         except (NotRecorded, _OtherDesign) as error:
             return unknown(str(error))
 
-    return UnitTest(name, checked, module, is_timed, is_search)
+    return UnitTest(name, checked, module, is_timed, is_search, most_lines)
+
+
+def _within_lines(most: int, check: Check, solution: Solution) -> Verdict | None:
+    lines = solution.limit_lines(most)
+    try:
+        return check(solution)
+    finally:
+        # The limit decides however the check has ended, because the program may have caught the exception.
+        with contextlib.suppress(IsolationBroken):  # a sandboxed program's process may be gone
+            lines.stop()
+            if place := lines.place():
+                why = (
+                    f"Your code does too much work in this test. The grader stopped it at {place}."
+                )
+                raise Wrong(why, f"at most {most:,} executed lines", "more than that") from None
 
 
 def last_story(

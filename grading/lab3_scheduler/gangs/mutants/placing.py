@@ -73,7 +73,7 @@ def a_sample_only(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> lis
     return _assign(members, dict(list(rooms.items())[: max(64, len(members))]))
 
 
-@mutant("SC-L4", replaces="gangs:assign", fails_with="stuck")
+@mutant("SC-L4", replaces="gangs:assign")
 def every_way_there_is(members: Sequence[Ask], rooms: Mapping[str, Resources]) -> list[str] | None:
     """The search for a gang's placement is unbounded, so a gang that cannot fit blocks the scheduler."""
     budget, gangs.BUDGET = gangs.BUDGET, 1 << 62
@@ -213,9 +213,9 @@ class TheEmptiestNode(NodeOrder):
         return ""
 
 
-@mutant("SC-L4", kind="cost", fails_with="stuck")
+@mutant("SC-L4", kind="cost")
 class LooksAtAllNodes(NodeOrder):
-    """The scheduler sorts all nodes for every container, so it exceeds the time limit in a large cluster."""
+    """The scheduler sorts all nodes for every container, so it does too much work in a large cluster."""
 
     def first(self, need: Resources, from_the_end: bool = False) -> str:
         rooms = sorted((self.memory[self.width + n], n) for n in range(len(self.names)))

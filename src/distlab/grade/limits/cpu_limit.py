@@ -28,6 +28,9 @@ from distlab.grade.limits.machine_speed import slowness
 RUN_LIMIT = 5.0
 """The CPU time limit for a run or a unit test, in seconds. Runs take milliseconds, and unit tests up to a second."""
 
+COUNTED_LIMIT = 12 * RUN_LIMIT
+"""The CPU time limit for a unit test that limits the executed lines. It only ends work that executes no lines."""
+
 RETRY_LIMIT = 0.5
 """The CPU time limit for each run while a scenario with a hung handler is minimized, in seconds."""
 

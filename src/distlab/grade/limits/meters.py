@@ -1,4 +1,4 @@
-"""Counts the entries that a program keeps in memory, and the lines that it executes.
+"""Counts the entries that a program keeps in memory, the lines that it executes, and the strings that it compares.
 
 These functions must run in the program's process, so call them through ``Solution.entries`` or
 ``Solution.beside``. This module uses only the standard library.
@@ -9,6 +9,9 @@ from __future__ import annotations
 import sys
 from collections import deque
 from collections.abc import Iterable, Mapping
+from importlib import import_module
+from pathlib import PurePath
+from traceback import walk_stack
 from types import FrameType, FunctionType, MethodType, ModuleType
 from typing import Any
 
@@ -65,6 +68,32 @@ def entries_with_tables(thing: object, module: str) -> int:
     return entries(thing, *tables) + cached
 
 
+def comparisons(module: str, function: str, *arguments: object) -> int:
+    """Call the function, and return how often it has tested the strings in its arguments for equality.
+
+    This reveals searches such as ``key in a_list``, which execute only one line however long the list is.
+    """
+    count = 0
+
+    class Counted(str):
+        __hash__ = str.__hash__
+
+        def __eq__(self, other: object) -> bool:
+            nonlocal count
+            count += 1
+            return super().__eq__(other)
+
+    def counted(value: Any) -> Any:
+        if fields := getattr(value, "__struct_fields__", ()):
+            return type(value)(**{name: counted(getattr(value, name)) for name in fields})
+        if type(value) is tuple:
+            return tuple(map(counted, value))
+        return Counted(value) if type(value) is str else value
+
+    getattr(import_module(module), function)(*map(counted, arguments))
+    return count
+
+
 class Lines:
     """Counts the lines that are executed in these directories, from its creation until :meth:`stop`."""
 
@@ -86,3 +115,35 @@ class Lines:
     def _line(self, frame: FrameType, event: str, _: object) -> Any:
         self._count += event == "line"
         return self._line
+
+
+class TooManyLines(BaseException):
+    """Stops a program at its limit of lines. It is a ``BaseException`` so that ``except Exception`` misses it."""
+
+
+class LimitedLines(Lines):
+    """Raises :class:`TooManyLines` in a program that executes more than ``most`` lines.
+
+    The lab's provided modules count too, because ``filter(need.fits, nodes)`` would otherwise be free.
+    """
+
+    def __init__(self, folders: tuple[str, ...], most: int) -> None:
+        self._most, self._place = most, ""
+        super().__init__(folders)
+
+    def place(self) -> str:
+        """Return the program's line at which the limit was exceeded, or an empty string if it was not."""
+        return self._place
+
+    def _call(self, frame: FrameType, event: str, _: object) -> Any:
+        is_of_a_lab = frame.f_globals.get("__name__", "").startswith("labs.")
+        return self._line if is_of_a_lab else super()._call(frame, event, _)
+
+    def _line(self, frame: FrameType, event: str, _: object) -> Any:
+        self._count += event == "line"
+        if self._count <= self._most:
+            return self._line
+        stack = [each for each, _ in walk_stack(frame)]
+        own = next((f for f in stack if f.f_code.co_filename.startswith(self._folders)), frame)
+        self._place = f"line {own.f_lineno} of {PurePath(own.f_code.co_filename).name}"
+        raise TooManyLines

@@ -57,7 +57,7 @@ def _quick_tests(part: Part, codes: Collection[str]) -> list[UnitTest | Schedule
     promises = [promise for promise in part.promises if promise.code in codes]
     tests: list[UnitTest | Schedule] = []
     for promise in promises:
-        tests += (test for test in promise.unit_tests if not (test.is_timed or test.is_search))
+        tests += (test for test in promise.unit_tests if not (test.is_of_speed or test.is_search))
     if any(promise.judge for promise in promises):
         tests += part.schedules
     return tests

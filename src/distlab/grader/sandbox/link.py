@@ -66,7 +66,7 @@ class Link:
         self._was_silent = False
         self.words = 0
         """Number of replies from this process."""
-        self._limit = RUN_LIMIT
+        self._limit = self._call_limit = RUN_LIMIT
         self._burnt_before = 0.0
         self._bytes_before = 0
         self._words_before = 0
@@ -92,13 +92,17 @@ class Link:
 
     def measure(self, limit: float) -> None:
         """Reset the limits: ``limit`` CPU seconds, and the number of replies and bytes for one run."""
-        self._limit = limit
+        self._limit, self._call_limit = limit, RUN_LIMIT
         if self.child is not None and self.channel is not None:
             self.child.draw_near()
             self._still = 0
             self._bytes_before, self._words_before = self.channel.received, self.words
             with contextlib.suppress(Closed):
                 self._burnt_before = self.child.processor_seconds()
+
+    def allow_long_calls(self) -> None:
+        """Let a single call use the whole limit of the current run."""
+        self._call_limit = self._limit
 
     def kill(self) -> None:
         """Kill the process, and mark it as lost."""
@@ -162,7 +166,8 @@ class Link:
             self.give_up()
         if self._burnt_at_silence is None:
             self._burnt_at_silence = self._burnt_last
-        if self._silence() > (SILENCE_AGAIN if self._callee() in self._hanging else RUN_LIMIT):
+        has_hung = self._callee() in self._hanging
+        if self._silence() > (SILENCE_AGAIN if has_hung else self._call_limit):
             self.give_up()
 
     def _silence(self) -> float:

@@ -77,6 +77,11 @@ class SandboxedSolution(Solution):
     def unit_test_limit(self, unit_test: UnitTest) -> float:
         return TIMED_LIMIT if unit_test.is_timed else UNIT_TEST_LIMIT
 
+    def limit_lines(self, most: int) -> meters.LimitedLines:
+        lines = super().limit_lines(most)
+        self._outside.link.allow_long_calls()  # counting makes the program several times slower
+        return lines
+
     def locator(self) -> Callable[[], Calls]:
         return self._outside.calls
 

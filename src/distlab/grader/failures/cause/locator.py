@@ -213,7 +213,7 @@ class Locator:
         if basis is Basis.FUNCTION and recording is not None:
             event = self._first_difference(cures[0], recording)
         turn: tuple[str, ...] = ()
-        if cures and isinstance(test, UnitTest) and not test.is_timed and not test.is_search:
+        if cures and isinstance(test, UnitTest) and not test.is_of_speed and not test.is_search:
             turn = self._first_different_turn(cures[0], test)
         notes = tuple(leads.get(f, "") for f in chosen)
         return Cause(places, basis, event, notes, turn) if places else None
@@ -331,13 +331,15 @@ class Locator:
     def _measure_others(self, promise: Promise, test: Test) -> None:
         part = self._part
         unit_tests = [each for p in (promise, *part.promises) for each in p.unit_tests]
-        unit_tests = [each for each in unit_tests if not each.is_timed]
+        unit_tests = [each for each in unit_tests if not each.is_of_speed]
         schedules = [schedule.scenario for schedule in part.schedules]
         others: Iterator[Test | None]
         if steps := self._steps_until(test):
             # Later tests fail because code is missing, which would cast suspicion on everything that they run.
             checks = chain.from_iterable(step.checks for step in reversed(steps))
-            others = (each for each in checks if isinstance(each, UnitTest) and not each.is_timed)
+            others = (
+                each for each in checks if isinstance(each, UnitTest) and not each.is_of_speed
+            )
         elif isinstance(test, UnitTest):
             others = chain(unit_tests, schedules, self._random_scenarios())
         else:
