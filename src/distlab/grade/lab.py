@@ -681,6 +681,11 @@ class Solution:
         """Return a context manager that raises ``Stuck`` if its block uses more than ``seconds`` of CPU time."""
         return processor_time(seconds, tuple(map(str, self.folders)))
 
+    def restart_limit(self) -> None:
+        """Give the innermost block of :meth:`limited` its whole time again."""
+        with processor_time.lifted():
+            pass
+
     def unit_test_limit(self, unit_test: UnitTest) -> float:
         """Return the CPU time limit for this unit test, in seconds."""
         return COUNTED_LIMIT if unit_test.most_lines else RUN_LIMIT

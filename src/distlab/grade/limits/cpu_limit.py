@@ -26,7 +26,7 @@ from distlab.grade.limits.loop_watch import LoopWatch
 from distlab.grade.limits.machine_speed import slowness
 
 RUN_LIMIT = 5.0
-"""The CPU time limit for a run or a unit test, in seconds. Runs take milliseconds, and unit tests up to a second."""
+"""The CPU time limit for a unit test, and for every 10,000 events of a run, in seconds. It only ends a hang."""
 
 COUNTED_LIMIT = 12 * RUN_LIMIT
 """The CPU time limit for a unit test that limits the executed lines. It only ends work that executes no lines."""

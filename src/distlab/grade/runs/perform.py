@@ -101,6 +101,8 @@ def perform(
             simulation = set_up(
                 stage, scenario, NOTICED | part.record if record is None else record
             )
+            # The limit on events, which is the same on every machine, must decide about a long run.
+            simulation.on_stretch = solution.restart_limit
             if record is EVERYTHING:
                 simulation.locate = solution.locator()
             if prepare is not None:

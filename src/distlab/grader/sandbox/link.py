@@ -97,6 +97,11 @@ class Link:
             self.child.draw_near()
             self._still = 0
             self._bytes_before, self._words_before = self.channel.received, self.words
+            self.restart_clock()
+
+    def restart_clock(self) -> None:
+        """Count the run's CPU seconds from now on."""
+        if self.child is not None:
             with contextlib.suppress(Closed):
                 self._burnt_before = self.child.processor_seconds()
 

@@ -74,6 +74,10 @@ class SandboxedSolution(Solution):
     def limited(self, seconds: float = RUN_LIMIT) -> AbstractContextManager[None]:
         return self._outside.limited(seconds)
 
+    def restart_limit(self) -> None:
+        super().restart_limit()
+        self._outside.link.restart_clock()
+
     def unit_test_limit(self, unit_test: UnitTest) -> float:
         return TIMED_LIMIT if unit_test.is_timed else UNIT_TEST_LIMIT
 
