@@ -13,7 +13,7 @@ from playwright.sync_api import Browser, sync_playwright
 
 from tools.lectures.pdf import find_chromium
 
-pytest_plugins = ["tools.cpu_times", "tools.selection", "tools.skips"]
+pytest_plugins = ["tools.cpu_times", "tools.lab_imports", "tools.markers", "tools.skips"]
 
 # A shell may start background jobs with SIGINT ignored, and child processes would inherit that setting.
 signal.signal(signal.SIGINT, signal.default_int_handler)

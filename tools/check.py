@@ -1,28 +1,25 @@
 """Defines and runs distlab's own checks. Without options, it runs those of `make test-all`.
 
-CONTRIBUTING.md describes the three tiers. The second is in tools/second_tier.py, and the others are lists of rows.
-The steps of a row share the cores (tools/steps.py), and a run stops after the first row that fails.
-The steps only run other tools, whose settings are in pyproject.toml and biome.json.
+CONTRIBUTING.md describes them. Each is a list of rows. The steps of a row share the cores (tools/steps.py), and a run
+stops after the first row that fails. Which tests share a process, and their order, depend only on the files in the
+tree. The steps only run other tools, whose settings are in pyproject.toml and biome.json.
 """
 
 import argparse
 import os
 import signal
 import sys
-import time
 import tomllib
 from collections.abc import Sequence
 
+from distlab.live.system.machine import usable_cores
+from tools import system_tests, touched
 from tools.pythons import VERSIONS
 from tools.steps import PROGRESS, PYTEST, ROOT, Step, Totals, pass_all
 
 Row = tuple[Step, ...]
 
 TYPED = ("src", "tools", "labs", "grading", "solutions")
-QUICK = 80
-"""The seconds after which `make check` interrupts the steps that are still running."""
-JUDGING = 45
-"""The seconds of that limit that ``tools.judge`` may use. It runs first, on all cores."""
 QUICK_PROGRESS = 10
 """The seconds between two lines of progress in `make test`."""
 SEED_MINUTES = 120
@@ -31,109 +28,83 @@ SEED_MINUTES = 120
 BYTECODE = Step("bytecode", ("python", "-m", "compileall", "-q", *TYPED, "tests"))
 """Tests start thousands of Python processes. If bytecode caching is disabled, each would recompile these files."""
 TYPES = Step("types", ("python", "-m", "tools.typecheck"))
-LAYERS = Step("layers", ("lint-imports",))
 JAVASCRIPT = Step("javascript", ("npm", "run", "--silent", "check"))
-DURATIONS = ("--durations=10", "--durations-min=1")
-UNTIL_CHANGED = (*PYTEST, "-p", "tools.passed")
-ALGORITHMS = ("tests/check", "tests/explore")
-JOBS = "tests/jobs"
-GRADING = ("tests/course", "tests/grade", "tests/grader", "tests/steps")
-LONG = (
-    "tests/docs",
-    "tests/labs",
-    *GRADING,
-    "tests/live",
-    "tests/pictures",
-    "tests/tools",
-    "tests/cli",
-)
-"""The directories of the long tests. `make test` runs all other tests, and a few files of these."""
-SOAK = "tests/soak"
-"""Tests that take minutes each, and overload the machine."""
+IN_THE_GATE = (*PYTEST, "-rfEs", "-m", "not system or protects")
+DURATIONS = ("--durations=10", "--durations-min=5")
 GRADERS = "tests/grader/test_graders.py"
-"""The test file that grades all mutants, solutions and variants, in its first test for each lab."""
-
-
-def first_rows() -> list[Row]:
-    """Return the checks that take only seconds."""
-    return [
-        (BYTECODE,),
-        (Step("lint", ("ruff", "check", "--quiet")),),
-        (Step("format", ("ruff", "format", "--check", "--quiet")),),
-    ]
+"""The test file that grades all solutions, mutants and variants."""
 
 
 def quick_paths() -> list[str]:
-    """Return the quick tests, which pytest also runs when it has no arguments."""
+    """Return the tests of `make test`, which pytest also runs when it has no arguments."""
     settings = tomllib.loads((ROOT / "pyproject.toml").read_text())
     return list(settings["tool"]["pytest"]["testpaths"])
 
 
 def quick_rows() -> list[Row]:
     """Return the checks of `make test`. Four pytest processes share the tests."""
-    grader = [path for path in quick_paths() if path.startswith(LONG)]
-    engine = [path for path in quick_paths() if path not in (*grader, *ALGORITHMS, JOBS)]
-    command = (*PYTEST, "-rfE", "-m", "not slow and not nightly")
+    algorithms, jobs = ["tests/check", "tests/explore"], ["tests/jobs"]
+    others = [path for path in quick_paths() if path not in algorithms + jobs]
+    grader = [path for path in others if path.count("/") > 1]
+    engine = [path for path in others if path not in grader]
     tests = (
-        Step("algorithms", (*command, *ALGORITHMS), sums_up=True),
-        Step("engine tests", (*command, *engine), sums_up=True),
-        Step("grader tests", (*command, *grader), sums_up=True),
-        Step("job tests", (*command, JOBS), sums_up=True),
+        Step("engine tests", (*IN_THE_GATE, *engine), sums_up=True),
+        Step("grader tests", (*IN_THE_GATE, *grader), sums_up=True),
+        Step("algorithms", (*IN_THE_GATE, *algorithms), sums_up=True),
+        Step("job tests", (*IN_THE_GATE, *jobs), sums_up=True),
     )
-    return [*first_rows(), (LAYERS, *tests)]
+    return [
+        (BYTECODE,),
+        (Step("lint", ("ruff", "check", "--quiet")),),
+        (Step("format", ("ruff", "format", "--check", "--quiet")),),
+        (*tests, Step("layers", ("lint-imports",))),
+    ]
 
 
-def slow_steps() -> Row:
-    """Return the checks that would make a newcomer wait for `make test`."""
-    command = (*PYTEST, *DURATIONS, "-m", "slow and not nightly", *quick_paths())
-    return TYPES, Step("slow tests", command, sums_up=True)
-
-
-def long_steps() -> Row:
-    """Return the first tier's tests in ``LONG``, except for the quick ones and ``GRADERS``."""
-    options = (*DURATIONS, "-m", "not nightly", *_ignoring(*quick_paths(), GRADERS))
-    clusters = _files(*(f"tests/cli/test_{name}*.py" for name in ("kafka", "log")))
-
-    def live(name: str, *paths: str) -> Step:
-        """These results depend on the machine's load, so they are never cached."""
-        return Step(name, (*PYTEST, *options, *paths), sums_up=True, lane="live")
-
-    def simulated(name: str, *paths: str) -> Step:
-        return Step(name, (*UNTIL_CHANGED, *options, *paths), sums_up=True, lane="simulated")
-
-    return (
-        live("clusters", *clusters),
-        live("real processes", "tests/live", "tests/hosted", "tests/pictures", "tests/tools"),
-        live("commands", *_ignoring(*clusters), "tests/cli"),
-        simulated("documentation", "tests/docs"),
-        simulated("labs", "tests/labs"),
-        simulated("grading", *GRADING),
+def gate_rows() -> list[Row]:
+    """Return the checks that `.ci/run` runs after `make test`. The longest steps come first."""
+    # The graders use the CPU time that the other steps leave, so they can take any time.
+    command = (*IN_THE_GATE, "--timeout=0", GRADERS)
+    graders = Step("graders", command, sums_up=True, niceness=19)
+    steps = (
+        _tests("labs", "tests/labs"),
+        _tests("commands", "tests/cli", lane="live"),
+        _tests("grading", "tests/course", "tests/grade", "tests/grader", "tests/steps"),
+        _tests("documentation", "tests/docs"),
+        _tests("real processes", "tests/live", "tests/hosted", lane="live"),
+        _tests("tools", "tests/tools", "tests/pictures"),
     )
+    return [(graders, *steps, TYPES, JAVASCRIPT)]
 
 
-def graders() -> Step:
-    """Return the step that tests the graders. It takes the CPU time that the others leave, so it has no time limit."""
-    command = (*PYTEST, *DURATIONS, "--timeout=0", "-m", "not nightly", GRADERS)
-    return Step("graders", command, sums_up=True, niceness=19)
+def touched_rows(changed: Sequence[str]) -> list[Row]:
+    """Return the checks of `make check`: `make test`, the types, and the gate's tests next to the changed files."""
+    steps = [_tests(path, path) for path in touched.test_paths(changed, (*quick_paths(), GRADERS))]
+    for lab in touched.labs(changed):
+        command = (*IN_THE_GATE, "-k", f"{lab}_", "tests/labs", GRADERS)
+        steps.append(Step(lab, command, sums_up=True))
+    if any(path.endswith((".js", ".cjs", ".mjs")) for path in changed):
+        steps.append(JAVASCRIPT)
+    return [*quick_rows(), (*steps, TYPES)]
 
 
-def ci_rows() -> list[Row]:
-    """Return the rest of the first tier, which CI runs after `make test`."""
-    return [(JAVASCRIPT, *slow_steps(), *long_steps(), graders())]
+def _tests(name: str, *paths: str, lane: str = "") -> Step:
+    ignored = [f"--ignore={path}" for path in (*quick_paths(), GRADERS)]
+    return Step(name, (*IN_THE_GATE, *DURATIONS, *ignored, *paths), sums_up=True, lane=lane)
 
 
-def third_rows(*more: Step) -> list[Row]:
-    """Return the tests of the third tier: the soak tests and the other Pythons, next to ``more`` steps."""
-    # The soak tests load the machine as far as the systems can bear, so no live run may be added to that.
-    steps = [Step("soak", (*PYTEST, *DURATIONS, SOAK), sums_up=True, lane="live")]
-    for version in _other_versions():
-        command = ("python", "-m", "tools.pythons", version)
-        steps.append(Step(f"Python {version}", command, sums_up=True, lane="live"))
-    return [(BYTECODE,), (*steps, *more)]
+def other_pythons() -> Row:
+    """Return a step for each supported version of Python but this one."""
+    running = f"{sys.version_info.major}.{sys.version_info.minor}"
+    return tuple(
+        Step(f"Python {each}", ("python", "-m", "tools.pythons", each), sums_up=True, lane="live")
+        for each in VERSIONS
+        if each != running
+    )
 
 
 def searches(minutes: float) -> Row:
-    """Return the searches of the third tier. The new seeds get ``minutes`` of CPU time."""
+    """Return the nightly searches. The new seeds get ``minutes`` of CPU time."""
     command = ("python", "-m", "tools.new_seeds", f"--minutes={minutes}")
     seeds = Step("new seeds", command, sums_up=True, niceness=19)
     pairs = Step("bug pairs", ("python", "-m", "tools.bug_pairs"), sums_up=True, niceness=19)
@@ -141,125 +112,81 @@ def searches(minutes: float) -> Row:
 
 
 def all_rows() -> list[Row]:
-    """Return the checks of `make test-all`, which then also runs the second tier."""
-    return [*quick_rows(), *ci_rows(), *third_rows()]
+    """Return the checks of `make test-all`, which then also runs the other system tests."""
+    return [*quick_rows(), *gate_rows(), other_pythons()]
 
 
-def _other_versions() -> list[str]:
-    running = f"{sys.version_info.major}.{sys.version_info.minor}"
-    return [version for version in VERSIONS if version != running]
-
-
-def _files(*patterns: str) -> list[str]:
-    return sorted(str(file.relative_to(ROOT)) for one in patterns for file in ROOT.glob(one))
-
-
-def _ignoring(*paths: str) -> list[str]:
-    return [f"--ignore={path}" for path in paths]
-
-
-def check_touched(since: str) -> bool:
-    """Check the changes since the commit ``since``, or since this branch left main if ``since`` is empty."""
-    from tools.touched import changed_files, tests_touched
-
-    end = time.monotonic() + QUICK
-    changed = changed_files(since)
-    files = [test for test in tests_touched(changed) if not test.startswith((GRADERS, SOAK))]
-    print(
-        f"changed files: {len(changed)}; files of tests that can see it: {len(files)}", flush=True
-    )
-    judge = ("python", "-m", "tools.judge", f"--since={since}")
-    judgement = (Step("judgement", judge, sums_up=True),)
-    is_of_labs = any(path.startswith(("grading/", "labs/", "solutions/")) for path in changed)
-    is_good = all(map(pass_all, first_rows()))
-    if is_good and any(path.endswith((".js", ".cjs", ".mjs")) for path in changed):
-        is_good = pass_all((JAVASCRIPT,))
-    if is_good and is_of_labs:
-        is_good = pass_all(judgement, time.monotonic() + JUDGING)
-    if is_good:
-        command = (*UNTIL_CHANGED, f"--seconds={end - time.monotonic():.0f}", *files)
-        tests = (Step("tests", command, sums_up=True),) if files else ()
-        is_good = pass_all((TYPES, LAYERS, *tests, *(() if is_of_labs else judgement)), end)
-    print(
-        "",
-        "No fault was found. Where it says `part`, the next `make check` goes on."
-        if is_good
-        else "FAIL: see above. What has no line here was not checked.",
-        "Only `make test-all` checks everything. One file of tests alone, and one promise:",
-        f"  .venv/bin/pytest {files[0] if files else 'tests/sim/test_disk.py'}",
-        "  .venv/bin/distlab grade --lab 2 --part g3 --promise CG-S3 --solution reference",
-        sep="\n",
-    )
-    return is_good
-
-
-def check_rows(rows: Sequence[Row], is_quick: bool) -> bool:
-    """Run the rows until one fails, and end with the numbers of tests."""
-    totals = Totals()
-    interval = QUICK_PROGRESS if is_quick else PROGRESS
-    is_good = all(pass_all(row, totals=totals, progress_seconds=interval) for row in rows)
+def check_rows(rows: Sequence[Row], interval: float = PROGRESS) -> bool:
+    """Run the rows until one fails, name the steps that were not reached, and end with the numbers of tests."""
+    totals, waiting, is_good = Totals(), list(rows), True
+    while waiting and is_good:
+        row = waiting.pop(0)
+        is_good = pass_all(row, totals=totals, progress_seconds=interval, at_once=usable_cores())
+    if not_reached := [step.name for row in waiting for step in row]:
+        print("Not reached:", ", ".join(not_reached))
     print(totals, flush=True)
     return is_good
 
 
-def check_second_tier(seconds: float) -> bool:
-    """Run the second tier for at most this long."""
-    from tools import second_tier
+def _parser() -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser(description=__doc__)
+    checks = parser.add_mutually_exclusive_group()
+    checks.add_argument("--touched", action="store_true", help="run the checks of `make check`")
+    checks.add_argument("--quick", action="store_true", help="run the checks of `make test`")
+    checks.add_argument("--ci", action="store_true", help="run the rest of the gate")
+    checks.add_argument("--system", "--second", action="store_true", help="run other system tests")
+    checks.add_argument("--nightly", action="store_true", help="run the other Pythons and searches")
+    checks.add_argument("--searches", action="store_true", help="try new seeds and bug pairs")
+    parser.add_argument("--only", default="", help="with --system: a word in the files' paths")
+    parser.add_argument("--since", default="", help="with --touched: the commit before the change")
+    parser.add_argument("--minutes", type=float, default=SEED_MINUTES, help="CPU time for seeds")
+    parser.add_argument("--step", action="append", help="run only the step with this name")
+    return parser
 
-    return second_tier.run(time.monotonic() + seconds)
+
+def _rows(asked: argparse.Namespace) -> list[Row]:
+    if asked.touched:
+        return touched_rows(touched.changed_files(asked.since))
+    if asked.quick:
+        return quick_rows()
+    if asked.ci:
+        return gate_rows()
+    if asked.nightly:
+        return [(BYTECODE,), (*other_pythons(), *searches(asked.minutes))]
+    if asked.searches:
+        return [searches(asked.minutes)]
+    return [(BYTECODE,)] if asked.system else all_rows()
+
+
+def _check(asked: argparse.Namespace, rows: Sequence[Row]) -> bool:
+    if asked.system:
+        return all(map(pass_all, rows)) and system_tests.run(asked.only)
+    is_good = check_rows(rows, QUICK_PROGRESS if asked.quick or asked.touched else PROGRESS)
+    if asked.touched:
+        print("Only the steps above ran. Run .ci/run for the other tests and graders.")
+    if any((asked.touched, asked.quick, asked.ci, asked.nightly, asked.searches, asked.step)):
+        return is_good
+    if not is_good:
+        print("Not reached: the other system tests")
+    return is_good and system_tests.run("")
 
 
 def main(arguments: Sequence[str] = ()) -> int:
     """Return 0 if every step passes, 1 if a step fails, and 130 after Ctrl-C."""
     for number in (signal.SIGTERM, signal.SIGHUP):  # also stop the steps when terminated
         signal.signal(number, signal.default_int_handler)
-    parser = argparse.ArgumentParser(description=__doc__)
-    tier = parser.add_mutually_exclusive_group()
-    tier.add_argument("--touched", action="store_true", help="run only the affected checks")
-    tier.add_argument("--quick", action="store_true", help="run only the quick checks")
-    tier.add_argument("--ci", action="store_true", help="run the rest of the first tier")
-    tier.add_argument("--second", action="store_true", help="run or continue the second tier")
-    tier.add_argument("--nightly", action="store_true", help="run the third tier")
-    tier.add_argument("--searches", action="store_true", help="try new seeds and bug pairs")
-    parser.add_argument(
-        "--seconds", type=float, default=float("inf"), help="a time limit for the second tier"
-    )
-    parser.add_argument("--since", default="", help="with --touched: the commit before the change")
-    parser.add_argument(
-        "--minutes", type=float, default=SEED_MINUTES, help="CPU time for new seeds"
-    )
-    parser.add_argument("--step", action="append", help="run only the step with this name")
+    parser = _parser()
     asked = parser.parse_args(arguments)
     if asked.ci or asked.nightly:
         os.environ["DISTLAB_NO_SKIPS"] = "1"
-    if asked.quick:
-        rows = quick_rows()
-    elif asked.ci:
-        rows = ci_rows()
-    elif asked.nightly:
-        rows = third_rows(*searches(asked.minutes))
-    elif asked.searches:
-        rows = [searches(asked.minutes)]
-    else:
-        rows = all_rows()
-    if asked.step and asked.second:
-        parser.error("the second tier has no steps; to run one file, use pytest -m nightly FILE")
+    rows = _rows(asked)
     if asked.step:
         names = [step.name for row in rows for step in row]
         if not set(asked.step) <= set(names):
             parser.error(f"--step takes one of these: {', '.join(names)}")
         rows = [tuple(step for step in row if step.name in asked.step) for row in rows]
     try:
-        if asked.touched:
-            is_good = check_touched(asked.since)
-        elif asked.second:
-            is_good = check_second_tier(asked.seconds)
-        else:
-            is_good = check_rows(rows, asked.quick)
-            is_partial = asked.quick or asked.ci or asked.nightly or asked.searches or asked.step
-            if is_good and not is_partial:
-                is_good = check_second_tier(asked.seconds)
-        return 0 if is_good else 1
+        return 0 if _check(asked, rows) else 1
     except KeyboardInterrupt:
         print("\nstopped: no check is running any more", flush=True)
         return 130

@@ -15,7 +15,7 @@ import tempfile
 import time
 import uuid
 from collections import Counter
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -28,14 +28,10 @@ PATIENCE = 20
 """The seconds that a tool gets to clean up after Ctrl-C."""
 PROGRESS = 120
 """The default for the seconds between two lines that name the running steps."""
-PARTLY = 75
-"""The exit code of a tool that found no failure but ran out of time."""
 FOUND = 76
 """The exit code of a search that has findings. They are shown, and fail no check."""
 _NOTABLE = re.compile(r"^(?:\d+\.\d+s (?:setup|call|teardown)|SKIPPED) .*", re.MULTILINE)
 _PERCENTAGE = re.compile(r"\[ *(\d+%)\]$", re.MULTILINE)
-_FAILED_TEST = re.compile(r"^[.sx]*[FE][.sxFE]*(?: +\[ *\d+%\])?$", re.MULTILINE)
-"""A line of pytest's progress that shows a failure or an error."""
 _PYTEST_SUMMARY = re.compile(r"^\d+ \w+.* in \d+\.\d+s.*", re.MULTILINE)
 
 
@@ -50,7 +46,7 @@ class Step:
     lane: str = ""
     """Steps with the same lane run one after another. A step without a lane waits for no other."""
     niceness: int = 0
-    """The command's ``nice`` value. Steps that depend on real time use 0."""
+    """The command's ``nice`` value. A step with a positive one waits for no core, but uses what the others leave."""
 
 
 @dataclass
@@ -61,8 +57,6 @@ class _Running:
     started: float
     mark: str
     """An environment variable that identifies the step's processes, even those that have left its process group."""
-    output_in_time: str | None = None
-    """If the step was stopped at the deadline, its output until then."""
 
     def text(self) -> str:
         return self.output.read_text(errors="replace")
@@ -73,7 +67,6 @@ class Totals:
     """The outcomes of the tests of several steps."""
 
     tests: Counter[str] = field(default_factory=Counter)
-    failed_steps: list[Step] = field(default_factory=list)
     other_failures: list[str] = field(default_factory=list)
     """The steps that failed without a failed test, such as the linter or a pytest that was killed."""
 
@@ -85,8 +78,6 @@ class Totals:
         for number, outcome in re.findall(r"(\d+) (\w+)", "".join(summaries[-1:])):
             counts["failed" if outcome.startswith("error") else outcome] += int(number)
         self.tests += counts
-        if not has_passed:
-            self.failed_steps.append(step)
         if not has_passed and not counts["failed"]:
             self.other_failures.append(step.name)
 
@@ -99,15 +90,15 @@ class Totals:
 
 def pass_all(
     row: Sequence[Step],
-    end: float = float("inf"),
     *,
     totals: Totals | None = None,
     progress_seconds: float = PROGRESS,
     at_once: float = float("inf"),
+    on_pass: Callable[[Step], None] = lambda step: None,
 ) -> bool:
     """Run a row's lanes concurrently, print the results, and return whether no step failed.
 
-    At most ``at_once`` steps run together. At the time ``end``, those are stopped, and the others are dropped.
+    At most ``at_once`` steps run together. They start in the row's order.
     """
     waiting = list(row)
     running: list[_Running] = []
@@ -117,12 +108,8 @@ def pass_all(
     with tempfile.TemporaryDirectory() as folder:
         try:
             while waiting or running:
-                if time.monotonic() > end:
-                    waiting.clear()
-                    _stop_at_deadline(running)
                 for step in [*waiting]:
-                    is_free = not step.lane or all(step.lane != each.step.lane for each in running)
-                    if is_free and len(running) < at_once:
+                    if _may_begin(step, [each.step for each in running], at_once):
                         waiting.remove(step)
                         running.append(_begin(step, Path(folder)))
                 for each in [*running]:
@@ -131,10 +118,12 @@ def pass_all(
                         continue
                     _kill(each)
                     running.remove(each)
-                    outcome = _outcome(each)
+                    outcome = {0: "ok", FOUND: "found"}.get(each.process.returncode, "FAIL")
                     _report(each, outcome, cpu_seconds_of_children() - before, width)
                     passed &= outcome != "FAIL"
-                    if totals is not None and outcome != "part":
+                    if outcome == "ok":
+                        on_pass(each.step)
+                    if totals is not None:
                         totals.add(each.step, each.text(), outcome != "FAIL")
                 if running and time.monotonic() > next_progress:
                     print("      running:", ", ".join(map(_progress, running)), flush=True)
@@ -144,6 +133,12 @@ def pass_all(
             _end(running)
             raise
     return passed
+
+
+def _may_begin(step: Step, running: Sequence[Step], at_once: float) -> bool:
+    if step.lane and any(step.lane == other.lane for other in running):
+        return False
+    return step.niceness > 0 or sum(other.niceness == 0 for other in running) < at_once
 
 
 def _progress(running: _Running) -> str:
@@ -174,13 +169,6 @@ def _begin(step: Step, folder: Path) -> _Running:
             process_group=0,
         )
     return _Running(step, process, output, time.monotonic(), mark)
-
-
-def _stop_at_deadline(running: Sequence[_Running]) -> None:
-    for each in running:
-        if each.process.poll() is None:
-            each.output_in_time = each.text()
-    _end(running)
 
 
 def _end(running: Sequence[_Running]) -> None:
@@ -219,28 +207,15 @@ def _kill_marked(mark: str) -> bool:
     return has_killed
 
 
-def _outcome(ended: _Running) -> str:
-    """Return the first word of a step's result."""
-    code = ended.process.returncode
-    if ended.output_in_time is None or code == 0:
-        return {0: "ok", PARTLY: "part", FOUND: "found"}.get(code, "FAIL")
-    if ended.step.command[0] == "pytest":
-        # The interruption can fail the running test, and a killed pytest cannot report an earlier failure.
-        return "FAIL" if _FAILED_TEST.search(ended.output_in_time) else "part"
-    # The other tools exit with 1 on failure, but not when interrupted.
-    return "FAIL" if code == 1 else "part"
-
-
 def _report(ended: _Running, outcome: str, cpu_seconds: float, width: int) -> None:
     step, output = ended.step, ended.text()
-    cpu = f"{cpu_seconds:.0f} s CPU" if ended.output_in_time is None else ""
+    cpu = f"{cpu_seconds:.0f} s CPU"
     line = f"{outcome:<6}{step.name:<{width}}{time.monotonic() - ended.started:>6.1f} s{cpu:>12}   "
     if outcome in ("FAIL", "found"):
         command = "" if step.sums_up else shlex.join(step.command)
         print(*output.splitlines(), f"{line}{command}".rstrip(), sep="\n", flush=True)
         return
-    has_summary = step.sums_up and ended.process.returncode in (0, PARTLY)
-    summary = output.splitlines()[-1] if has_summary else "stopped" * (outcome == "part")
+    summary = output.splitlines()[-1] if step.sums_up else ""
     print(f"{line}{summary}".rstrip(), flush=True)
     for notable in _NOTABLE.findall(output):
         print(f"{'':<8}{notable}", flush=True)

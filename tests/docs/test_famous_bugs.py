@@ -30,13 +30,13 @@ def test_a_report_shows_the_write_that_the_invariant_remembers():
 @pytest.mark.nightly
 @pytest.mark.parametrize("name", NAMES)
 def test_the_search_finds_the_bug(name):
-    assert find_bug(name, seconds=60)
+    assert find_bug(name)
 
 
 @pytest.mark.nightly
 @pytest.mark.parametrize("name", NAMES)
 def test_the_fix_passes_the_search(name):
-    assert search(name, fixed=True, seconds=15).succeeded
+    assert search(name, fixed=True).succeeded
 
 
 def test_a_release_has_neither_the_protocols_nor_links_to_them():

@@ -2,7 +2,6 @@
 
 import pytest
 
-import labs  # noqa: F401  # before any load_lab, which makes an empty one: files here import from it, in any order
 from distlab.grade.solution import load_lab
 from distlab.grader.stages import one_more_fault
 

@@ -9,9 +9,7 @@ from pathlib import Path
 import pytest
 
 from distlab.course import museum
-from tests.grader import test_graders
 from tools import cache, site_pages, workbench
-from tools.cache import Tree
 
 FILES = {
     "src/distlab/sim/network.py": "",
@@ -31,7 +29,8 @@ MATTERS = [
 
 
 @pytest.fixture
-def project(tmp_path: Path) -> Path:
+def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    monkeypatch.setattr(cache, "ROOT", tmp_path)
     for path, text in FILES.items():
         file = tmp_path / path
         file.parent.mkdir(parents=True, exist_ok=True)
@@ -41,30 +40,30 @@ def project(tmp_path: Path) -> Path:
 
 @pytest.mark.parametrize("path", FILES)
 def test_only_changes_visible_to_grading_invalidate_the_cache(project: Path, path: str) -> None:
-    before = Tree(project).inputs_of_lab("lab3_jobs")
-    assert Tree(project).inputs_of_lab("lab3_jobs") == before
+    before = cache.inputs_of("lab3_jobs")
+    assert cache.inputs_of("lab3_jobs") == before
     (project / path).write_text("# changed")
-    assert (Tree(project).inputs_of_lab("lab3_jobs") != before) == (path in MATTERS)
+    assert (cache.inputs_of("lab3_jobs") != before) == (path in MATTERS)
 
 
 @pytest.mark.parametrize("path", MATTERS)
 def test_a_deleted_or_renamed_file_invalidates_the_cache(project: Path, path: str) -> None:
-    before = Tree(project).inputs_of_lab("lab3_jobs")
+    before = cache.inputs_of("lab3_jobs")
     (project / path).rename(project / path.replace(".", "_2."))
-    assert Tree(project).inputs_of_lab("lab3_jobs") != before
+    assert cache.inputs_of("lab3_jobs") != before
 
 
 def test_another_python_or_library_version_invalidates_the_cache(
     project: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    before = Tree(project).inputs_of_lab("lab3_jobs")
+    before = cache.inputs_of("lab3_jobs")
     with monkeypatch.context() as patched:
         patched.setattr(platform, "python_version", lambda: "3.99.0")
-        assert Tree(project).inputs_of_lab("lab3_jobs") != before
+        assert cache.inputs_of("lab3_jobs") != before
     library = types.SimpleNamespace(name="msgspec", version="99")
     found = [*importlib.metadata.distributions(), library]
     monkeypatch.setattr(cache, "distributions", lambda: found)
-    assert Tree(project).inputs_of_lab("lab3_jobs") != before
+    assert cache.inputs_of("lab3_jobs") != before
 
 
 @pytest.fixture
@@ -72,8 +71,7 @@ def change(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[[], None
     """Provide a function that changes an input of every result. The cache is redirected to a temporary directory."""
     versions = [0]
     monkeypatch.setattr(cache, "ROOT", tmp_path)
-    for module in (cache, test_graders):
-        monkeypatch.setattr(module, "inputs_of", lambda lab: f"{lab} {versions[0]}")
+    monkeypatch.setattr(cache, "inputs_of", lambda lab: f"{lab} {versions[0]}")
     return lambda: versions.__setitem__(0, versions[0] + 1)
 
 
@@ -100,50 +98,6 @@ def test_the_museum_is_made_again_when_something_changes(
         site_pages._add_exhibits(tmp_path / "site", "lab0_rpc", print)
     site_pages._add_exhibits(tmp_path / "site", "lab0_rpc", print)
     assert page.read_text() == "3"
-
-
-def test_only_a_successful_verification_is_cached(
-    monkeypatch: pytest.MonkeyPatch, change: Callable[[], None]
-) -> None:
-    kill = test_graders.Kill(
-        mutant="m", code="", part="A", kind="safety", source="", story="",
-        passes_smoke_test=True, caught_by={"X-1": "run 1"}, expected="X-1",
-    )  # fmt: skip
-    survivor = test_graders.Kill(
-        mutant="m", code="", part="A", kind="safety", source="", story="",
-        passes_smoke_test=True, caught_by={}, expected="X-1",
-    )  # fmt: skip
-    found, run = [survivor], []
-
-    def verify(labs: list[str], **_: object) -> list[test_graders.Kill]:
-        run.append(labs)
-        return list(found)
-
-    monkeypatch.setattr(test_graders, "verify", verify)
-    ask = test_graders.results.__wrapped__
-    assert [ask("lab0_rpc"), ask("lab0_rpc"), len(run)] == [[survivor], [survivor], 2]
-    found[:] = [kill]
-    assert [ask("lab0_rpc"), ask("lab0_rpc"), len(run)] == [[kill], [kill], 3]
-    change()
-    found[:] = [survivor]
-    assert [ask("lab0_rpc"), len(run)] == [[survivor], 4]
-
-
-def test_a_verification_is_not_cached_if_files_change_during_it(
-    monkeypatch: pytest.MonkeyPatch, change: Callable[[], None]
-) -> None:
-    run = []
-
-    def verify(labs: list[str], **_: object) -> list[test_graders.Kill]:
-        run.append(labs)
-        if len(run) == 1:
-            change()
-        return []
-
-    monkeypatch.setattr(test_graders, "verify", verify)
-    for times in (1, 2, 2):
-        test_graders.results.__wrapped__("lab0_rpc")
-        assert len(run) == times
 
 
 def test_an_incomplete_result_is_rebuilt(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
