@@ -129,7 +129,7 @@ def _is_in_function(definitions: list[_Definition], block: Block) -> bool:
     for node in definitions:
         if (
             node.lineno < block.first
-            and (node.end_lineno or 0) >= block.last - 1
+            and (node.end_lineno or 0) > block.first  # the block may end with comments
             and node.col_offset < len(block.indent)
         ):
             innermost = node
