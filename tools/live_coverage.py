@@ -3,7 +3,7 @@
 The run uses a copy of the reference in which each solution block creates a file when it is first executed. Files
 work across the processes of nodes and jobs, and survive their kills.
 
-    python -m tools.live_coverage [--check] [LAB ...]
+    python -m tools.live_coverage [--check] [--outdated] [LAB ...]
 """
 
 import ast
@@ -36,11 +36,22 @@ def _executed(part):
 
 def measure(lab: Lab) -> Coverage:
     """Perform each live run of the lab, and return the blocks that it executed."""
+    runs = {run: executed_by(lab, option) for run, option in LiveRuns(lab).options.items()}
+    return _with_runs(lab, runs)
+
+
+def is_outdated(lab: Lab) -> bool:
+    """Return whether the stored file has other runs or blocks than the lab. This performs no run."""
+    stored = LiveRuns(lab)
+    runs = stored.coverage.runs
+    return runs.keys() != stored.options.keys() or _with_runs(lab, runs) != stored.coverage
+
+
+def _with_runs(lab: Lab, runs: dict[str, dict[str, list[str]]]) -> Coverage:
     with_blocks: dict[str, list[str]] = {}
     for file in _reference_files(lab):
         for code in {block.part for block in blocks(file.read_text())}:
             with_blocks.setdefault(code, []).append(file.stem)
-    runs = {run: executed_by(lab, option) for run, option in LiveRuns(lab).options.items()}
     load_whole(lab, "reference")
     return Coverage(with_blocks, runs, list(filter(_reads_input, runs)))
 
@@ -126,10 +137,15 @@ def write(lab: Lab, coverage: Coverage) -> None:
 @click.command()
 @click.argument("labs", nargs=-1)
 @click.option("--check", is_flag=True, help="only compare with the stored files")
-def main(labs: tuple[str, ...], check: bool) -> None:
+@click.option(
+    "--outdated", "only_outdated", is_flag=True, help="skip a lab that has the same runs and blocks"
+)
+def main(labs: tuple[str, ...], check: bool, only_outdated: bool) -> None:
     """Measure which parts the live runs of each lab exercise."""
     outdated = []
     for lab in map(load_definition, labs or lab_names()):
+        if only_outdated and not is_outdated(lab):
+            continue
         click.echo(f"running {lab.name}")
         coverage = measure(lab)
         if not check:

@@ -5,7 +5,7 @@ another part, that part is filled in too. If the verdicts still differ from thos
 part is filled in, and then each one that makes no difference is removed again. Finally, the later parts are
 replaced by their fakes in ``grading/LAB/fakes/``, as far as that changes no verdict.
 
-    python -m tools.part_needs [--check] [--runs N] [--part CODE] [LAB ...]
+    python -m tools.part_needs [--check] [--outdated] [--runs N] [--part CODE] [LAB ...]
 """
 
 import re
@@ -23,7 +23,7 @@ from distlab.core.overlay import overlay
 from distlab.course.assignments.loading import load_lab
 from distlab.course.publish.skeleton import Style, derive
 from distlab.grade.lab import Lab, Part
-from distlab.grade.loading.needs import Needs, fake_of, needs_of
+from distlab.grade.loading.needs import Needs, fake_of, measured_needs, needs_of
 from distlab.grade.project.layout import lab_names, root, solutions_folder
 from distlab.grade.project.markers import blocks
 from distlab.grade.solution import Solution
@@ -70,6 +70,17 @@ def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
     while faked and not is_as_whole(grade(lab, part, runs, solved, faked=faked)):
         del faked[0]
     return Needs(tuple(needed), tuple(faked), tuple(interleaved))
+
+
+def is_outdated(lab: Lab, part: Part) -> bool:
+    """Return whether the part's entry is missing, names an unknown part, or lacks a part that its tests reach.
+
+    This check has no random runs. It cannot notice a dependency that has become unnecessary.
+    """
+    needs = measured_needs(root(), lab).get(part.code)
+    if needs is None or not set(needs.parts) <= {each.code for each in lab.parts}:
+        return True
+    return bool(_reached(grade(lab, part, 0, {part.code, *needs.parts})))
 
 
 def grade(
@@ -135,12 +146,20 @@ def write(lab: Lab, needs: dict[str, Needs]) -> None:
 @click.option(
     "--part", "only", default="", help="measure only this part, and keep the other entries"
 )
-def main(labs: tuple[str, ...], runs: int | None, check: bool, only: str) -> None:
+@click.option(
+    "--outdated", "only_outdated", is_flag=True, help="keep the entries that pass a quick check"
+)
+def main(
+    labs: tuple[str, ...], runs: int | None, check: bool, only: str, only_outdated: bool
+) -> None:
     """Measure the dependencies between the parts of each lab."""
     outdated = []
+    keeps = bool(only) or only_outdated
     for lab in map(load_lab, labs or lab_names(with_drafts=True)):
-        needs = {part.code: needs_of(root(), lab, part) for part in lab.parts} if only else {}
+        needs = {part.code: needs_of(root(), lab, part) for part in lab.parts} if keeps else {}
         for part in parts_of(lab, only):
+            if only_outdated and not is_outdated(lab, part):
+                continue
             needs[part.code] = measure(lab, part, runs)
             click.echo(f"{lab.name_of(part)}: {needs[part.code]}")
         if not check:

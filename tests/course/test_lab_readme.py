@@ -12,7 +12,7 @@ from distlab.course.publish.lab_readme import with_readmes
 from distlab.course.publish.skeleton import Style, derived_tree
 from distlab.grade.project.layout import lab_names, lab_number, root
 from distlab.grade.project.markers import blocks
-from distlab.grader.processes.skeleton_results import read_results
+from distlab.grader.processes.runner import Request, grade
 
 ROOT = root()
 
@@ -49,9 +49,9 @@ def labs(tmp_path, monkeypatch):
     return tmp_path / "labs"
 
 
-@pytest.fixture
+@pytest.fixture(scope="module")
 def part():
-    return read_results(ROOT, "lab0_rpc")["A"]
+    return grade(Request(labs=("lab0_rpc",), part="A", defers=True)).labs[0].parts[0]
 
 
 def test_the_report_and_the_hint_name_the_first_function(labs, capsys):

@@ -332,5 +332,5 @@ def test_the_packed_reference_can_be_graded_in_the_sandbox(tree, tmp_path: Path)
 
 def test_a_release_does_not_mark_a_students_work_as_generated(tree) -> None:
     patterns = [line.partition(" ")[0] for line in tree[".gitattributes"].decode().splitlines()]
-    assert "grading/*/skeleton_results.jsonl" in patterns
+    assert "grading/*/witnesses.jsonl" in patterns
     assert "labs/**" not in patterns

@@ -10,7 +10,7 @@ from distlab.course.publish.first_task import first_function
 from distlab.course.teaching.route import handout_of, tracks
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.solution import lab_names, load_definition, root
-from distlab.grader.processes.skeleton_results import read_results
+from distlab.grader.processes.runner import Request, grade
 from tools.route_pages import RoutePages
 
 MOST_WORDS = 500
@@ -56,7 +56,7 @@ def test_the_readme_the_grader_and_the_steps_begin_with_the_handouts_function(ta
     entry = readme.partition(f"**{task['number']}{code}:")[2]
     first = re.search(r"(?:Begin with|1\. .*?:) `(?:\w+\.)?(\w+)`.*? in `(\w+\.py)`", entry)
     assert first.groups() == (function, file)
-    result = read_results(root(), lab)[code]
+    (result,) = grade(Request(labs=(lab,), parts=(code,), defers=True)).labs[0].parts
     place, name = first_step(result.promises[0], result)[0].split()
     assert (place.partition(":")[0], name) == (f"labs/{lab}/{file}", f"({function})")
     assert function in explained(result)

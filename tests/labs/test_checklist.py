@@ -3,7 +3,6 @@
 import pytest
 
 from distlab.grade.solution import draft_names, lab_names, root
-from distlab.grader.processes.skeleton_results import read_results
 from tests.labs.checklist import lacks
 from tools.lab_lists import updated
 
@@ -14,11 +13,6 @@ def test_a_lab_is_complete(name):
     if name in draft_names():
         pytest.skip(f"{name} is a draft, and lacks {missing or 'nothing on the checklist'}")
     assert not missing, f"{name} lacks {missing}. Until then, it needs grading/{name}/DRAFT"
-
-
-@pytest.mark.parametrize("name", lab_names())
-def test_the_stored_results_of_the_skeletons_are_for_the_current_files(name):
-    assert read_results(root(), name), f"run .venv/bin/distlab skeleton --lab {name}"
 
 
 def test_the_lists_have_every_complete_lab_and_no_draft():

@@ -10,7 +10,8 @@ from distlab.grade.solution import lab_names, load_definition, root
 OF_A_LAB = {
     "__init__", "given", "reference", "alternative", "hints", "listing", "live", "playground", "warmup", "witnesses",
     "known_failures", "narrators", "scenes", "shared", "failure_models", "own_job", "picture",
-    "costs", "needs", "live_coverage", "fakes", "experiments", "DRAFT", "skeleton_results", "steps",
+    "costs", "needs", "live_coverage", "fakes", "experiments", "DRAFT", "steps",
+    "skeleton_results",  # unused, but an instructor's lab may have it from an earlier release
 }  # fmt: skip
 OF_A_SUBJECT = {
     "__init__", "cluster", "fakes", "generate", "schedules", "facts", "judges", "unit_tests", "model", "mutants",

@@ -2,13 +2,14 @@
 
 import ast
 import re
+from functools import cache
 
 import pytest
 from msgspec.structs import replace
 
 from distlab.cli.clusters.undeclared_system import system_of
+from distlab.grade.project.layout import grading_folder, solutions_folder
 from distlab.grade.solution import lab_names, load_definition, root
-from tools.lab_sources import imported_names, with_imports, without_systems
 
 pytestmark = pytest.mark.parametrize("lab", lab_names())
 NOT_GRADING = {"live", "experiments"}
@@ -30,6 +31,46 @@ def files_of(lab):
 
 def names_in(file):
     return set(file.relative_to(root()).with_suffix("").parts)
+
+
+def without_systems(files):
+    ungraded = tuple(path for lab in lab_names() for path in load_definition(lab).ungraded_paths)
+    return {file for file in files if not file.relative_to(root()).as_posix().startswith(ungraded)}
+
+
+def imported_names(file):
+    for node in ast.walk(ast.parse(file.read_bytes(), file)):
+        if isinstance(node, ast.Import):
+            yield from (alias.name for alias in node.names)
+        elif isinstance(node, ast.ImportFrom) and node.module:
+            yield node.module
+            yield from (f"{node.module}.{alias.name}" for alias in node.names)
+
+
+def sources_of(module):
+    """Return the possible files of a module of ``grading`` or ``labs``. A student's module has one in each solution."""
+    match module.split("."):
+        case ["grading", lab, *below] if below:
+            path = grading_folder(lab).joinpath(*below)
+            return [path.with_suffix(".py"), path / "__init__.py"]
+        case ["labs", lab, name]:
+            given = grading_folder(lab) / "given" / f"{name}.py"
+            return [given, *solutions_folder(lab).glob(f"*/{name}.py")]
+    return []
+
+
+@cache
+def imported_by(file):
+    return {each for name in imported_names(file) for each in sources_of(name) if each.is_file()}
+
+
+def with_imports(files):
+    found, unread = set(files), list(files)
+    while unread:
+        imported = imported_by(unread.pop()) - found
+        found |= imported
+        unread += imported
+    return found
 
 
 def test_no_grading_imports_a_module_of_a_system(lab):

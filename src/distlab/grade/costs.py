@@ -17,6 +17,7 @@ Here ``load(n)`` is a scenario without faults. The costs of our solutions are in
 from __future__ import annotations
 
 import contextlib
+import math
 from collections import Counter
 from collections.abc import Callable, Iterator, Mapping
 from typing import Any
@@ -41,6 +42,10 @@ from distlab.trace import NOTICED, Event, Kind
 
 MARGIN = 2.0
 """The factor by which a cost may grow faster than it does in our solutions."""
+
+CLOSE = 0.2
+"""The fraction by which a recorded cost may differ from a new count and still hold. The executed lines, for example,
+depend on the version of Python."""
 
 SMALL, LARGE = 10, 40
 """The sizes of the small and the large workload, in units of load."""
@@ -131,8 +136,11 @@ def under_load(
     )
 
 
-def write_costs(lab: Lab, solutions: list[str]) -> None:
-    """Write the lab's ``costs.json``, which holds the largest growth of each cost among the given solutions."""
+def write_costs(lab: Lab, solutions: list[str], *, keeps_close: bool = False) -> None:
+    """Write the lab's ``costs.json``, which holds the largest growth of each cost among the given solutions.
+
+    With ``keeps_close``, a recorded cost stays if it is within :data:`CLOSE` of the new count.
+    """
     found = dict[str, dict[str, int]]()
     for part in lab.parts:
         for unit_test in (
@@ -147,6 +155,11 @@ def write_costs(lab: Lab, solutions: list[str]) -> None:
                     for cost, at in large.items():
                         grown = at.total() - small[cost].total()
                         most[cost] = max(most.get(cost, 0), grown)
+    recorded = _read(lab) if keeps_close else {}
+    for code in found.keys() & recorded.keys():
+        for cost, old in recorded[code].items():
+            if cost in found[code] and math.isclose(old, found[code][cost], rel_tol=CLOSE):
+                found[code][cost] = old
     if found:
         text = msgspec.json.format(msgspec.json.encode(found, order="sorted"), indent=1)
         _file_of(lab).write_bytes(text + b"\n")

@@ -22,7 +22,6 @@ from distlab.grade.project.layout import (
     root,
 )
 from distlab.grader.planted.verify_mutant import known_failures
-from distlab.grader.processes.skeleton_recorder import record_skeleton_results
 from distlab.grader.selfcheck.verify import correct_solutions
 from distlab.grader.stages.known_failures import as_file, file_of
 
@@ -54,9 +53,7 @@ def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
         for name in [find_lab_name(lab)] if lab else lab_names(with_drafts=True):
             known = load_lab(name)
             file_of(known).write_bytes(as_file(known_failures(known)))
-            write_costs(known, correct_solutions(known))
-            if force or not any(c.kind == "keep" and c.path.startswith(f"{name}/") for c in todo):
-                record_skeleton_results(name)
+            write_costs(known, correct_solutions(known), keeps_close=True)
         write_points(root() / "docs" / "labs")
     words = {
         "new": "new",
@@ -86,12 +83,7 @@ def skeleton(lab: str, style: str, check: bool, force: bool) -> int:
 
 def _derived_files() -> dict[Path, bytes]:
     """Return the contents of the generated files outside labs/."""
-    places: tuple[str, ...] = (
-        "docs/labs/*.md",
-        "grading/*/known_failures.json",
-        "grading/*/costs.json",
-    )
-    places += ("grading/*/skeleton_results.jsonl",)
+    places = ("docs/labs/*.md", "grading/*/known_failures.json", "grading/*/costs.json")
     return {file: file.read_bytes() for place in places for file in sorted(root().glob(place))}
 
 

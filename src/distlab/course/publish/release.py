@@ -49,7 +49,6 @@ from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import FILE as RELEASED
 from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import load_definition
-from distlab.grader.processes.skeleton_results import with_skeleton_results
 from distlab.live.system.machine import usable_cores
 
 MANIFEST = ".release.json"
@@ -146,8 +145,7 @@ def release_tree(
             pages[path] = page.encode()
         pages |= edition.handouts(labs, pages)
         pages["README.md"] = with_assignments(pages["README.md"].decode()).encode()
-    is_complete = edition is None or not edition.withheld
-    return with_skeleton_results(project, labs if is_complete else (), tree) | pages
+    return tree | pages
 
 
 def _solution_packs(project: Path, lab: str, edition: Edition | None) -> Tree:

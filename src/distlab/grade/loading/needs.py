@@ -31,18 +31,21 @@ class Needs(Struct, frozen=True, omit_defaults=True):
 def needs_of(project: Path, lab: Lab, part: Part) -> Needs:
     """Return what the grading of ``part`` needs. A part that has not been measured may need every earlier part."""
     codes = [each.code for each in lab.parts]
-    return _measured(project, lab).get(part.code, Needs(tuple(codes[: codes.index(part.code)])))
+    return measured_needs(project, lab).get(
+        part.code, Needs(tuple(codes[: codes.index(part.code)]))
+    )
 
 
 def unreached_stubs(project: Path, lab: Lab, part: Part) -> set[str]:
     """Return the parts whose stubs in a shared module the grading of ``part`` is known not to reach."""
-    needs = _measured(project, lab).get(part.code)
+    needs = measured_needs(project, lab).get(part.code)
     if needs is None:
         return set()
     return {each.code for each in lab.parts} - {part.code, *needs.interleaved}
 
 
-def _measured(project: Path, lab: Lab) -> dict[str, Needs]:
+def measured_needs(project: Path, lab: Lab) -> dict[str, Needs]:
+    """Return the entries of the lab's ``needs.json``, by the part's code."""
     file = project / "grading" / lab.name / "needs.json"
     return msgspec.json.decode(file.read_bytes(), type=dict[str, Needs]) if file.exists() else {}
 

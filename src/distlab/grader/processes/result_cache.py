@@ -26,15 +26,12 @@ import distlab
 from distlab.atomic_files import write_atomically
 from distlab.grade.lab import Lab
 from distlab.grade.project.layout import NoSuchThing, root, solutions_folder, tutorial_and_lab_names
-from distlab.grade.project.released import withheld_parts
 from distlab.grade.solution import Solution, layers_of
 from distlab.grader.failures import counterexample
 from distlab.grader.lints.lint import BANNED, lint
-from distlab.grader.processes import hypothesis_version
 from distlab.grader.processes.cache_files import MISSING, file_digest, snapshot
 from distlab.grader.processes.inputs import Inputs
 from distlab.grader.processes.request import GradePart
-from distlab.grader.processes.skeleton_results import read_results
 from distlab.grader.reports.result import PartResult, State
 
 Grade = Callable[[GradePart], tuple[PartResult, Sequence[Inputs | None]]]
@@ -75,28 +72,10 @@ class ResultCache:
         self._course = {Path(distlab.__file__).parent, root() / "grading"}
         self._course.update(map(solutions_folder, tutorial_and_lab_names(with_drafts=True)))
         self._lock = threading.Lock()
-        self._skeletons: dict[str, dict[str, PartResult]] = {}
         self._course_at_start: dict[str, tuple[int, ...]] = {}
         self._environment = ""
         self._deferring: dict[tuple[str, str], Path] = {}
         """The file of each (lab, part) that was graded with deferred explanations."""
-
-    def skeleton_result(self, lab: Lab, ask: GradePart) -> PartResult | None:
-        """Return the part's result with its warnings, if the lab is untouched and the options are the defaults."""
-        if self._is_fresh or ask != GradePart(ask.lab, ask.part, defers=ask.defers):
-            return None
-        if hypothesis_version.mismatch():
-            return None
-        with self._lock:
-            if lab.name not in self._skeletons:
-                is_complete = not withheld_parts(root())
-                self._skeletons[lab.name] = read_results(root(), lab.name) if is_complete else {}
-        if (stored := self._skeletons[lab.name].get(ask.part)) is None:
-            return None
-        substituted = _solution(lab, ask).substituted(stored.substituted or ())
-        if not ask.defers:
-            stored = msgspec.structs.replace(stored, steps=msgspec.UNSET, so_far=msgspec.UNSET)
-        return msgspec.structs.replace(stored, substituted=substituted)
 
     def _read_environment(self) -> None:
         """Hash the environment once, before the first child starts. Untouched labs do not need it."""
