@@ -15,7 +15,7 @@ pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated")
 
 HERE = Path(__file__).parent
 every_interface = pytest.mark.parametrize(
-    "version", ["0.2.0", "abee0590", "18049dd1", "c48411b7", "000ae998"]
+    "version", ["0.2.0", "abee0590", "18049dd1", "c48411b7", "000ae998", "1356c527"]
 )
 
 ADAPTED = """

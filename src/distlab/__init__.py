@@ -8,7 +8,7 @@ PYTEST_DONT_REWRITE: without this marker, pytest warns if a plugin's package was
 from distlab.old_names import install
 from distlab.project_packages import reserve as _reserve
 
-__version__ = "0.4.0"
+__version__ = "0.5.0"
 
 install()
 _reserve("grading", "labs")

@@ -281,7 +281,13 @@ def test_a_stalled_tester_does_not_blame_the_program(tmp_path, monkeypatch, mode
 @needs_node
 @pytest.mark.parametrize(
     ("commit", "version"),
-    [("abee0590", "--seed-version 1"), ("18049dd1", ""), ("c48411b7", ""), ("000ae998", "")],
+    [
+        ("abee0590", "--seed-version 1"),
+        ("18049dd1", ""),
+        ("c48411b7", ""),
+        ("000ae998", ""),
+        ("1356c527", ""),
+    ],
 )
 def test_a_stored_run_replays_exactly(run, tmp_path, commit, version):
     words = f"{version} --time-limit 2 --rate 10 --latency 0"

@@ -131,6 +131,7 @@ def test_class_results_open_and_get_another_student(project, commit, points):
         pytest.param("18049dd1", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
         pytest.param("c48411b7", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
         ("000ae998", {"ada": "11.25", "cyd": "12"}),
+        ("1356c527", {"ada": "11.25", "cyd": "12"}),
     ],
 )
 def test_a_class_keeps_its_stored_seed_and_penalties(project, commit, late):
@@ -180,6 +181,11 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
         ("000ae998", "3ff60b", "EO-S5"),
         ("000ae998", "81c6e6", "SK-S1"),
         ("000ae998", "41223b", "SK-S6"),
+        ("1356c527", "899be4", "DP-S1"),
+        ("1356c527", "222a0b", "TX2-C1"),
+        ("1356c527", "3ff60b", "EO-S5"),
+        ("1356c527", "81c6e6", "SK-S1"),
+        ("1356c527", "41223b", "SK-S6"),
     ],
 )
 def test_a_counterexample_of_a_mutant_fails_as_before(project, commit, name, promise, capsys):
@@ -235,10 +241,22 @@ def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, commit, ca
     assert "saved as 75e2eb" in " ".join(pytest_in(project, "test_counter.py").stdout.split())
 
 
-def test_a_run_of_a_hosted_program_fails_as_before(project, capsys):
-    unpack("000ae998", "hosted/", project)
+@pytest.mark.parametrize("commit", COMMITS[6:])
+def test_a_run_of_a_hosted_program_fails_as_before(project, commit, capsys):
+    unpack(commit, "hosted/", project)
     assert run(["replay", "--id", "131ead"]) == FAILED
     assert "still broken: 131ead breaks counts_once, as before" in capsys.readouterr().out
+
+
+@pytest.mark.parametrize("commit", COMMITS[7:])
+def test_a_run_of_a_threaded_script_loses_the_same_update(project, commit, capsys):
+    """A thread stalls between the read and the store of ``visits += 1``, so both visitors get the number 1."""
+    unpack(commit, "threads/", project)
+    assert run(["replay", "--id", "1b6987"]) == FAILED
+    shown = " ".join(capsys.readouterr().out.split())
+    assert "still broken: 1b6987 breaks numbers_differ, as before" in shown
+    assert "between the read and the store of visits.py:15" in shown
+    assert r"the visitors got ['1\n', '1\n']" in shown
 
 
 @pytest.mark.parametrize(("stage", "name"), [("walk", "ed0c4e"), ("attack", "20cfe5")])

@@ -18,7 +18,7 @@ from distlab.course.updates.delivery import deliver
 from distlab.grade.solution import root
 from tests.stored import files_of
 
-pytestmark = pytest.mark.parametrize("commit", ["18049dd1", "c48411b7", "000ae998"])
+pytestmark = pytest.mark.parametrize("commit", ["18049dd1", "c48411b7", "000ae998", "1356c527"])
 
 IMPORT_ALL = """
 import importlib, pathlib, sys

@@ -20,6 +20,8 @@ from tools import workbench
 PATIENCE = 300_000  # milliseconds
 READY = "document.getElementById('status')?.textContent == 'Ready'"
 LEGACY = {"distlab:lab0_rpc/framing.py": "# old work", "distlab-points:0A": "4"}
+RELEASED = {"distlab /a/ lab0_rpc/framing.py": "# old work", "distlab /a/ points:0A": "4"}
+"""The same work in course ``a``, under the keys that releases 0.3.0 and 0.4.0 use."""
 
 pytestmark = pytest.mark.skipif(shutil.which("npm") is None, reason="there is no npm here")
 
@@ -106,6 +108,7 @@ def test_legacy_work_is_copied_to_the_first_course_and_offered_to_the_next(page:
     save_legacy_work(page)
     assert visit(page, "a") == "# old work"
     assert "0A (4/15)" in page.inner_text("#part")
+    assert RELEASED.items() <= page.evaluate("({...localStorage})").items()
     page.once("dialog", lambda dialog: dialog.accept())
     page.click("#reset")
     assert "# old work" not in visit(page, "a")

@@ -44,6 +44,7 @@ RELEASES = (
     Release("0.2.0", "From 18049dd1", "19a078eec06e"),
     Release("0.2.0", "From c48411b7", "49269823db23"),
     Release("0.3.0", "From 000ae998 (0.3.0)"),
+    Release("0.4.0", "From 1356c527 (0.4.0)"),
 )
 """All earlier releases, oldest first."""
 
