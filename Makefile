@@ -50,16 +50,16 @@ plot $(if $(serves_http),live): .venv/stamp-tail
 # BEGIN UNRELEASED before lab 2
 demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
-course: ## show the course's assignments and deadlines
-grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m]
-watch:  ## grade on every save, starting with the last counterexample  [LAB=]
-replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive MINIMIZE=60s]
+course: ## show the course's assignments and deadlines  [PLAN= START= TIMEZONE=]
+grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m RUNS= JOBS= SCHEDULE= EXPORT=]
+watch:  ## grade on every save, starting with the last counterexample  [LAB= ASSIGNMENT= PART= PROMISE= SEED= SOLUTION= PRIOR=]
+replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive MINIMIZE=60s WORLD= SOLUTION= NEIGHBOURS=]
 play:   ## steer a simulated cluster in your browser  [LAB= PART= SOLUTION= ID= SCENE= LINK= TEST= CALL= PORT=]
-show:   ## draw a counterexample as an HTML page  [ID= BESIDE=reference]
-trace:  ## export a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl]
-hint:   ## show the next hint for a part or a function  [LAB= PART= FUNCTION=]
-warmup: ## predict what happens next in recorded runs  [LAB=]
-quiz:   ## write questions about your own code, or sheets for a class  [PART=2d1 SEED= SUBMISSIONS= SECRET= OUT=]
+show:   ## draw a counterexample as an HTML page  [ID= BESIDE=reference INPUT= OPEN=1]
+trace:  ## export a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl INPUT= OUT=]
+hint:   ## show the next hint for a part or a function  [LAB= PART= FUNCTION= PROMISE= ASSIGNMENT=]
+warmup: ## predict what happens next in recorded runs  [LAB= RECORD=1]
+quiz:   ## write questions about your own code, or sheets for a class  [PART=2d1 SEED= SUBMISSIONS= SECRET= OUT= ...]
 own:    ## see which known bugs your own test catches  [LAB=]
 live:   ## run a lab as real processes under real faults  [LAB= PART= INPUT= SOLUTION= KEEP=1 DATA= CONFIG= YES=1 HOSTS= METRICS=1 PORT= JOB= OUT= PARALLELISM= CRASH=1 FOLLOW=1 ARGS= MAPS= REDUCES= SKIP= CHECK=1 QUEUE= TOPIC=]
 # BEGIN UNRELEASED before lab 11
@@ -70,7 +70,7 @@ plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOL
 drill:  ## find and repair the cause of an outage in a live service  [SEED= MINUTES=]
 # END UNRELEASED
 doctor: ## check that this machine is ready  [HOSTS=]
-submit: ## create the file to hand in
+submit: ## create the file to hand in  [ASSIGNMENT= LAB= OUT=]
 update: ## install a new release and keep your work  [INPUT= EDITED=1 REMOTE=]
 
 docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
@@ -95,10 +95,10 @@ class: .venv/stamp ## grade a directory of submissions  [SUBMISSIONS= OUT= ASSIG
 release: .venv/stamp-docs ## create a student repository  [ASSIGNMENT= SOLUTIONS= EARLY=1 THROUGH=2 OUT= STYLE=bare]
 	@$(run)
 
-gradescope: .venv/stamp ## build an autograder for Gradescope  [OUT=autograder.zip ASSIGNMENT= LAB= SECRET=]
+gradescope: .venv/stamp ## build an autograder for Gradescope  [OUT=autograder.zip ASSIGNMENT= LAB= SECRET= PART= SEED= PARTIAL_SANDBOX=1 TIMEOUT= MEMORY=]
 	@$(run)
 
-classroom50: .venv/stamp ## build an autograder for Classroom 50  [OUT= ASSIGNMENT= SOLUTIONS= LAB=]
+classroom50: .venv/stamp ## build an autograder for Classroom 50  [OUT= ASSIGNMENT= SOLUTIONS= LAB= PART= SEED= EARLY=1]
 	@$(run)
 
 # ------------------------------------------------------------------ working on distlab itself
@@ -114,13 +114,13 @@ test: .venv/stamp-dev ## run the quick checks: lint, import layers and the fast 
 test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version
 	@$(BIN)/python -m tools.check
 
-verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference SAMPLE=25 NAMED=150 SANDBOX=1]
+verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference SAMPLE=25 NAMED=150 SANDBOX=1 RUNS= SEED= QUICK=1 RECORD=1 PAGE=1 UNNOTICED=1]
 	@$(run)
 
 regenerate: .venv/stamp-dev ## update all generated files after you change a lab  [LAB= FRESH=1]
 	@$(BIN)/python -m tools.regenerate --lab $(call quoted,$(value LAB)) $(if $(value FRESH),--fresh $(call quoted,$(value FRESH)))
 
-skeleton: .venv/stamp ## regenerate labs/ from the reference solutions  [LAB= STYLE=bare]
+skeleton: .venv/stamp ## regenerate labs/ from the reference solutions  [LAB= STYLE=bare CHECK=1 FORCE=1]
 	@$(run)
 
 bench: .venv/stamp-dev ## run the benchmarks and update their pages  [LAB= ONLY= PEERS= MINUTES= SMOKE=1 PAGES=1]

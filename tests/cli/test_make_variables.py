@@ -8,6 +8,7 @@ from pathlib import Path
 import click
 import pytest
 
+from distlab.cli.make_variables import variables_of
 from distlab.cli.program import COMMANDS, program, run
 
 MAKEFILE = Path(__file__).parents[2] / "Makefile"
@@ -47,6 +48,23 @@ def test_every_option_has_a_variable(make, name):
             variable = long[2:].upper().replace("-", "_")
             expected = long if option.is_flag else f"{long}=1"
             assert arguments(make(name, f"{variable}=1")) == [expected]
+
+
+@pytest.mark.parametrize("name", TARGETS)
+def test_the_help_lists_every_option_or_ends_with_dots(name):
+    (text,) = re.findall(rf"(?m)^{name}:.*## (.*)", MAKEFILE.read_text())
+    known = variables_of(program.get_command(None, name))
+    listed = re.findall(r"([A-Z_]+)=", text)
+    assert [one for one in listed if one not in known] == [], "the command has no such option"
+    shown = [known[one] for one in listed]
+    missing = [
+        variable
+        for variable, option in known.items()
+        if option not in shown and not getattr(option, "hidden", False)
+    ]
+    assert not missing or text.endswith("...]"), (
+        f"add {', '.join(missing)} to the help of {name} in the Makefile, or end its list with ..."
+    )
 
 
 @pytest.mark.parametrize("value", ['it\'s "a"  b', "~/a#b$c/é", "$(shell false", "a=b,c\\", "-x"])

@@ -97,6 +97,20 @@ def test_one_mutant_is_verified_alone(toy: Toy) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
     assert "witness written" in done.stdout
     assert "1 mutants graded, 0 scenarios" in done.stdout
+    assert "not checked: solutions, variants, steps and other mutants" in done.stdout
+
+
+def test_a_narrowed_run_ends_with_what_it_did_not_check(toy: Toy) -> None:
+    assert toy.run(*QUICK).stdout.splitlines()[-2:] == [
+        "not checked: random scenarios after the first 3 of 1,000; variants in random scenarios; "
+        "which other promises a mutant breaks",
+        "no problems found in what was checked",
+    ]
+
+
+def test_only_a_full_run_reports_a_full_success(toy: Toy) -> None:
+    output = toy.run("verify-graders").stdout
+    assert output.endswith(" scenarios with correct solutions\nno problems found\n")
 
 
 @pytest.mark.parametrize(

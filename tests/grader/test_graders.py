@@ -11,6 +11,7 @@ import pytest
 from distlab.grade.rules import own_invariants
 from distlab.grade.solution import lab_names, load_lab, load_solution, root
 from distlab.grader.planted.verify_mutant import Kill, is_shown_by
+from distlab.grader.planted.verify_steps import StepsVerified
 from distlab.grader.planted.witnesses import load_witness
 from distlab.grader.processes.runner import Request, grade
 from distlab.grader.reports.result import State
@@ -25,7 +26,7 @@ LABS = lab_names(with_drafts=True)
 
 
 @cache
-def results(lab: str) -> list[SolutionResult | Kill]:
+def results(lab: str) -> list[SolutionResult | Kill | StepsVerified]:
     """Verify a lab once for all its tests."""
     return list(verify([lab], runs=None, quick=True))
 
@@ -45,6 +46,12 @@ def test_the_solutions_and_the_variants_pass_every_part(lab: str) -> None:
         for p in a.accusations
     ]
     assert not wrong
+
+
+@pytest.mark.parametrize("lab", LABS)
+def test_every_step_accepts_the_correct_programs_and_rejects_the_skeleton(lab: str) -> None:
+    found = {one.part: one.problems for one in results(lab) if isinstance(one, StepsVerified)}
+    assert found == {part.code: () for part in load_lab(lab).parts if part.steps}
 
 
 @pytest.mark.parametrize("lab", LABS)

@@ -1,4 +1,4 @@
-"""Each step passes once it is written, fails with a mistake, and accepts every correct program."""
+"""Each step passes once it is written, and fails with a mistake. ``verify-graders`` tries other designs."""
 
 import tomllib
 from pathlib import Path
@@ -6,9 +6,7 @@ from pathlib import Path
 import pytest
 
 from distlab.course.teaching.steps import hints_of_step, stubs_of
-from distlab.grade.problems import ACCEPTED, State
-from distlab.grade.solution import load_solution
-from distlab.grader.engine.step_checks import StepChecks
+from distlab.grade.problems import State
 from distlab.grader.reports.result import first_open
 from tests.steps.student import Student, lab_and_part, parts_with_steps
 
@@ -53,38 +51,27 @@ def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, bod
             assert (found.number, bool(found.failure)) == (number, True), function
 
 
+def mistakes_of(name):
+    file = Path(__file__).parent / f"mistakes/{name}.toml"
+    mistakes = tomllib.loads(file.read_text()) if file.exists() else {}
+    sections = [step.section for step in lab_and_part(name)[1].steps]
+    assert list(mistakes) == sections, (
+        f"tests/steps/mistakes/{name}.toml must have one line for each step, in this order:\n"
+        + "\n".join(
+            f'{one} = [["module", "text of the reference", "a mistake"]]' for one in sections
+        )
+    )
+    return mistakes
+
+
 @pytest.mark.repetitive
 def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
     """For a step that extends functions, the mistake is the code as it was before that step."""
-    mistakes = tomllib.loads((Path(__file__).parent / f"mistakes/{name}.toml").read_text())
     student = Student(tmp_path, name)
-    assert list(mistakes) == [step.section for step in student.part.steps]
+    mistakes = mistakes_of(name)
     for number, step in enumerate(student.part.steps, 1):
         student.write_steps(number)
         for edit in mistakes[step.section]:
             found = first_open(student.check(number, edits=[edit]))
             assert found, edit
             assert (found.number, found.has_failed) == (number, True), (edit, found)
-
-
-def require_all_steps(name, solution):
-    lab, part = lab_and_part(name)
-    results = StepChecks(lab, part, load_solution(lab, part, solution)).results()
-    assert [one.state in ACCEPTED for one in results] == [True] * len(part.steps), (
-        solution,
-        first_open(results),
-    )
-
-
-def test_the_alternative_fails_no_step(name):
-    require_all_steps(name, "alternative")
-
-
-@pytest.mark.nightly
-def test_no_variant_fails_a_step(name):
-    lab, part = lab_and_part(name)
-    load_solution(lab, part, "reference")
-    variants = [one.name for one in lab.variants() if one.part == part.code]
-    assert variants
-    for variant in variants:
-        require_all_steps(name, f"variant:{variant}")

@@ -1,8 +1,9 @@
 """``distlab verify-graders``: tests the graders with correct solutions and mutants, and writes the kill matrix.
 
 Both correct solutions of each lab run in many random scenarios, and must keep all promises. Each mutant is graded
-like a student's submission, and must break a promise. The command prints one line per program, and then lists the
-problems. ``--gradings`` and ``--variants`` grade correct programs like submissions, once for each of many seeds.
+like a student's submission, and must break a promise. Each step must accept the correct programs, and reject the
+skeleton. The command prints one line per program, and then lists what it did not check, and the problems.
+``--gradings`` and ``--variants`` grade correct programs like submissions, once for each of many seeds.
 """
 
 from __future__ import annotations
@@ -23,6 +24,9 @@ from distlab.grader.reports.sources import found_by
 if TYPE_CHECKING:
     from distlab.grader.selfcheck.many_seeds import SeedsOfPart
 
+RUNS = 1000
+"""The number of random scenarios for each correct program in a full verification."""
+
 
 class _SolutionOrDirectory(click.Choice[str]):
     """One of the named solutions, or else a directory, which is converted to an absolute path."""
@@ -39,7 +43,7 @@ class _SolutionOrDirectory(click.Choice[str]):
 @lab_option
 @part_option
 @click.option("--mutant", default="", help="only this known bug of --lab")
-@click.option("--runs", default=1000, show_default=True, help="random scenarios for each part")
+@click.option("--runs", default=RUNS, show_default=True, help="random scenarios for each part")
 @click.option("--seed", default=1, show_default=True)
 @click.option(
     "--gradings",
@@ -117,9 +121,10 @@ def verify_graders(
     sandbox: bool,
     page: bool,
 ) -> int:
-    """Test the graders: every correct solution must pass, and every known bug must be caught (the kill matrix)."""
+    """Test the graders: correct solutions must pass every promise and step, and every known bug must be caught."""
     from distlab.course.assignments.loading import load_lab
     from distlab.grader.planted.verify_mutant import Kill
+    from distlab.grader.planted.verify_steps import StepsVerified
     from distlab.grader.selfcheck.verify import SolutionResult, kill_matrix_page, verify
 
     wanted = chosen(lab, part, "", seed, "reference", "reference")
@@ -182,6 +187,10 @@ def verify_graders(
                         line += f"; warning: {done.accident}"
                     wrong = _what_is_wrong(done)
                     faults += [f"{name} {done.mutant}: {what}" for what in wrong]
+                case StepsVerified():
+                    line = f"steps {done.part}: {len(done.programs)} programs"
+                    wrong = list(done.problems)
+                    faults += [f"{name} steps {done.part}, {what}" for what in wrong]
             click.echo(f"  {'ok  ' if not wrong else 'BAD '}  {line}")
     if page:
         labs = [
@@ -193,10 +202,32 @@ def verify_graders(
         write(file, kill_matrix_page(labs, whole=not quick, before=before))
     graded = sum(map(len, kills.values()))
     click.echo(f"{graded} mutants graded, {scenarios:,} scenarios with correct solutions")
+    if omitted := _not_checked(names, wanted.part, mutant, runs, quick):
+        click.echo(f"not checked: {'; '.join(omitted)}")
     for fault in faults:
         click.echo(f"  {fault}")
-    click.echo("no problems found" if not faults else f"problems found: {len(faults)}")
+    success = "no problems found in what was checked" if omitted else "no problems found"
+    click.echo(f"problems found: {len(faults)}" if faults else success)
     return FAILED if faults else PASSED
+
+
+def _not_checked(names: list[str], part: str, mutant: str, runs: int, quick: bool) -> list[str]:
+    """Return a phrase for each thing that these options leave out of a full verification."""
+    from distlab.grade.solution import load_definition
+    from distlab.grader.processes.runner import parts_of
+
+    has_all_parts = all(
+        len(parts_of(lab, part)) == len(lab.parts) for lab in map(load_definition, names)
+    )
+    is_omitted = {
+        "other labs": set(names) < set(lab_names(with_drafts=True)),
+        "other parts": not has_all_parts,
+        "solutions, variants, steps and other mutants": bool(mutant),
+        f"random scenarios after the first {runs:,} of {RUNS:,}": runs < RUNS and not mutant,
+        "variants in random scenarios": quick and not mutant,
+        "which other promises a mutant breaks": quick,
+    }
+    return [what for what, omitted in is_omitted.items() if omitted]
 
 
 def _grade_with_seeds(names: list[str], part: str, seeds: range) -> int:

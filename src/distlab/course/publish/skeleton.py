@@ -31,18 +31,9 @@ import msgspec
 
 from distlab.core.overlay import is_there, modules_in, text_of
 from distlab.grade.project.layout import TUTORIAL, solutions_folder
-from distlab.grade.project.markers import (
-    Block,
-    MarkerError,
-    blocks,
-)
-
-LINE_LENGTH = 100
-"""The formatter's line length; keep it equal to ``line-length`` in pyproject.toml."""
+from distlab.grade.project.markers import Block, MarkerError, blocks, with_stubs
 
 _POINTER_TO_STEPS = re.compile(r"^\nIf you are stuck, ``make hint .*\n(?=\"{3})", re.MULTILINE)
-
-_Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 
 
 class Style(StrEnum):
@@ -64,16 +55,15 @@ def derive(
     except SyntaxError as error:
         raise MarkerError(f"{name}:{error.lineno}: not Python: {error.msg}") from None
     lines = source.splitlines(keepends=True)
-    definitions = [node for node in ast.walk(tree) if isinstance(node, _Definition)]
-    for block in reversed(blocks(source, name)):
+    stubs = []
+    for block in blocks(source, name):
         _check_inside(block, lines, name)
         if block.part in solved:
             continue
         if style is Style.BARE:
             block = msgspec.structs.replace(block, text=block.text.partition(":")[0])
-        in_function = _is_in_function(definitions, block)
-        lines[block.first - 1 : block.last] = [_placeholder(block, in_function)]
-    skeleton = "".join(lines)
+        stubs.append(block)
+    skeleton = with_stubs(source, tree, stubs)
     try:
         ast.parse(skeleton)
     except SyntaxError as error:
@@ -119,35 +109,6 @@ def _check_inside(block: Block, lines: list[str], name: str) -> None:
         raise MarkerError(
             f"{name}:{block.first}: the marker is not indented like the code after it"
         )
-
-
-def _is_in_function(definitions: list[_Definition], block: Block) -> bool:
-    """Return whether the innermost definition around the block is a function. ``definitions`` lists outer ones
-    first.
-    """
-    innermost: ast.AST | None = None
-    for node in definitions:
-        if (
-            node.lineno < block.first
-            and (node.end_lineno or 0) > block.first  # the block may end with comments
-            and node.col_offset < len(block.indent)
-        ):
-            innermost = node
-    return isinstance(innermost, (ast.FunctionDef, ast.AsyncFunctionDef))
-
-
-def _placeholder(block: Block, in_function: bool) -> str:
-    if not in_function:
-        return f"{block.indent}# TODO {block.text}\n"
-    quoted = '"' + block.text.replace("\\", "\\\\").replace('"', '\\"') + '"'
-    if '"' in block.text and "'" not in block.text:
-        quoted = "'" + block.text.replace("\\", "\\\\") + "'"
-    line = f"{block.indent}raise NotImplementedError({quoted})\n"
-    if len(line) <= LINE_LENGTH + 1:
-        return line
-    return (
-        f"{block.indent}raise NotImplementedError(\n{block.indent}    {quoted}\n{block.indent})\n"
-    )
 
 
 # -- the tree ---------------------------------------------------------------------------------------------------------

@@ -1,10 +1,12 @@
-"""Finds the blocks between ``BEGIN SOLUTION`` and ``END SOLUTION`` in a reference solution."""
+"""Finds the blocks between ``BEGIN SOLUTION`` and ``END SOLUTION`` in a solution, and replaces them with stubs."""
 
 from __future__ import annotations
 
+import ast
 import io
 import re
 import tokenize
+from collections.abc import Sequence
 from functools import lru_cache
 from pathlib import Path
 
@@ -12,6 +14,11 @@ from msgspec import Struct
 
 from distlab.core.errors import DistlabError
 from distlab.grade.project.stubs import parts_with_stubs
+
+LINE_LENGTH = 100
+"""The formatter's line length; keep it equal to ``line-length`` in pyproject.toml."""
+
+_Definition = ast.FunctionDef | ast.AsyncFunctionDef | ast.ClassDef
 
 _BEGIN = re.compile(r"# BEGIN SOLUTION\b[ :]*(.*)$")
 
@@ -85,6 +92,45 @@ def _comments(source: str) -> tuple[tokenize.TokenInfo, ...]:
     """Return a module's comments. The result is cached, because a release reads each solution several times."""
     tokens = tokenize.generate_tokens(io.StringIO(source).readline)
     return tuple(token for token in tokens if token.type == tokenize.COMMENT)
+
+
+def with_stubs(source: str, tree: ast.Module, stubs: Sequence[Block]) -> str:
+    """Return the source, whose syntax tree is ``tree``, with a stub in place of each block. They must be in order."""
+    lines = source.splitlines(keepends=True)
+    definitions = [node for node in ast.walk(tree) if isinstance(node, _Definition)]
+    for block in reversed(stubs):
+        in_function = _is_in_function(definitions, block)
+        lines[block.first - 1 : block.last] = [_placeholder(block, in_function)]
+    return "".join(lines)
+
+
+def _is_in_function(definitions: list[_Definition], block: Block) -> bool:
+    """Return whether the innermost definition around the block is a function. ``definitions`` lists outer ones
+    first.
+    """
+    innermost: ast.AST | None = None
+    for node in definitions:
+        if (
+            node.lineno < block.first
+            and (node.end_lineno or 0) > block.first  # the block may end with comments
+            and node.col_offset < len(block.indent)
+        ):
+            innermost = node
+    return isinstance(innermost, (ast.FunctionDef, ast.AsyncFunctionDef))
+
+
+def _placeholder(block: Block, in_function: bool) -> str:
+    if not in_function:
+        return f"{block.indent}# TODO {block.text}\n"
+    quoted = '"' + block.text.replace("\\", "\\\\").replace('"', '\\"') + '"'
+    if '"' in block.text and "'" not in block.text:
+        quoted = "'" + block.text.replace("\\", "\\\\") + "'"
+    line = f"{block.indent}raise NotImplementedError({quoted})\n"
+    if len(line) <= LINE_LENGTH + 1:
+        return line
+    return (
+        f"{block.indent}raise NotImplementedError(\n{block.indent}    {quoted}\n{block.indent})\n"
+    )
 
 
 def is_unwritten(file: Path) -> bool:

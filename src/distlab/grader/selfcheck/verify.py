@@ -14,6 +14,7 @@ from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import find_mutant, load_definition, load_solution
 from distlab.grader.planted.verify_mutant import Kill
 from distlab.grader.planted.verify_names import Naming, sample
+from distlab.grader.planted.verify_steps import SKELETON, StepsVerified
 from distlab.grader.processes.children import answers
 from distlab.grader.processes.request import (
     Graded,
@@ -22,6 +23,7 @@ from distlab.grader.processes.request import (
     MutantsVerified,
     NameMutants,
     VerifyMutants,
+    VerifySteps,
 )
 from distlab.grader.processes.runner import parts_of
 from distlab.grader.reports.result import PartResult, PromiseResult, State
@@ -66,15 +68,17 @@ def verify(
     most_variants: int | None = None,
     jobs: int = 0,
     brief: Collection[str] = (),
-) -> Iterator[SolutionResult | Kill]:
+) -> Iterator[SolutionResult | Kill | StepsVerified]:
     """Grade each lab's correct programs, with ``runs`` random runs per part, and all of its mutants.
 
     ``part`` selects one part, and ``mutant`` selects one mutant. With ``quick``, a mutant's grading stops when
     the expected promise breaks, and variants get only unit tests and scripted schedules. ``most_variants``
     selects the last variants of each part. ``jobs`` child processes run in parallel, and results are yielded as
     they are ready. The solutions named in ``brief`` are graded like variants.
+
+    The steps of each selected part are tested with all of its correct programs, whatever the other options are.
     """
-    asks: list[VerifyMutants | GradePart] = []
+    asks: list[VerifyMutants | GradePart | VerifySteps] = []
     for lab in map(load_definition, lab_names):
         load_solution(lab, lab.parts[0], "reference")
         parts, names = scope(lab, part)
@@ -96,6 +100,11 @@ def verify(
                 GradePart(lab.name, one.code, name, seed=seed, runs=budget, isolation=isolation)
                 for name, budget in budgets.items()
             ]
+            if one.steps:
+                programs = [*correct_solutions(lab), *variants_of(lab, one)]
+                if "reference" in programs:  # A packed reference has no markers.
+                    programs.append(SKELETON)
+                asks.append(VerifySteps(lab.name, one.code, tuple(programs)))
     for ask, answer in answers(asks, jobs):
         match ask, answer:
             case GradePart(), Graded():
@@ -103,6 +112,8 @@ def verify(
                 yield SolutionResult(ask.lab, ask.part, ask.solution, answer.result, is_brief)
             case _, MutantsVerified():
                 yield from answer.kills
+            case _, StepsVerified():
+                yield answer
 
 
 def names_of_mutants(
