@@ -87,7 +87,7 @@ clean: ## remove .venv, caches and the built site, but keep your labs and saved 
 # BEGIN UNRELEASED: a student repository has none of these (src/distlab/course/publish/release_pages.py)
 # ------------------------------------------------------------------ for instructors
 
-.PHONY: class release gradescope classroom50 dev check test test-all verify-graders regenerate skeleton bench lock
+.PHONY: class release gradescope classroom50 dev check test test-system test-all verify-graders regenerate skeleton bench lock
 
 class: .venv/stamp ## grade a directory of submissions  [SUBMISSIONS= OUT= ASSIGNMENT= LAB= ROSTER= LATE= SECRET= DRY_RUN=1 FRESH=1 ...]
 	@$(run)
@@ -105,11 +105,14 @@ classroom50: .venv/stamp ## build an autograder for Classroom 50  [OUT= ASSIGNME
 
 dev: .venv/stamp-dev
 
-check: .venv/stamp-dev ## run the checks that your changes can affect, for about 90 seconds  [SINCE=commit]
+check: .venv/stamp-dev ## run make test, the type check, and the tests next to the files that you changed  [SINCE=commit]
 	@$(BIN)/python -m tools.check --touched $(if $(value SINCE),--since $(call quoted,$(value SINCE)))
 
 test: .venv/stamp-dev ## run the quick checks: lint, import layers and the fast tests
 	@$(BIN)/python -m tools.check --quick
+
+test-system: .venv/stamp-dev ## run or continue the system tests that are not in .ci/run  [ONLY=sql]
+	@$(BIN)/python -m tools.check --system --only $(call quoted,$(value ONLY))
 
 test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version
 	@$(BIN)/python -m tools.check

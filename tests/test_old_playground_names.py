@@ -16,7 +16,6 @@ from distlab.grader.reports.result import Break, PartResult, PromiseResult, Stat
 from distlab.old_names import OldNames, full_name
 from distlab.old_names.tables import MEMBERS, NAMES, PLAYGROUND_MODULES
 from distlab.sim import Simulation
-from tests.labs.playgrounds import fresh_playgrounds as fresh_playgrounds  # a fixture
 from tests.stored import unpack
 
 pytestmark = pytest.mark.filterwarnings("ignore:.* is deprecated")
@@ -24,7 +23,7 @@ LOG, ZOOKEEPER = "grading.lab2_log.playground.", "grading.lab6_coordination.play
 
 
 @pytest.fixture
-def solution(fresh_playgrounds):
+def solution():
     """Lab 2's reference solution. Lab 6's is loaded too."""
     load_whole(load_lab("6"), "reference")
     return load_whole(load_lab("2"), "reference")[0]

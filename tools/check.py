@@ -7,6 +7,7 @@ tree. The steps only run other tools, whose settings are in pyproject.toml and b
 
 import argparse
 import os
+import re
 import signal
 import sys
 import tomllib
@@ -15,7 +16,7 @@ from collections.abc import Sequence
 from distlab.live.system.machine import usable_cores
 from tools import system_tests, touched
 from tools.pythons import VERSIONS
-from tools.steps import PROGRESS, PYTEST, ROOT, Step, Totals, pass_all
+from tools.steps import BIN, PROGRESS, PYTEST, ROOT, Step, Totals, pass_all
 
 Row = tuple[Step, ...]
 
@@ -33,6 +34,12 @@ IN_THE_GATE = (*PYTEST, "-rfEs", "-m", "not system or protects")
 DURATIONS = ("--durations=10", "--durations-min=5")
 GRADERS = "tests/grader/test_graders.py"
 """The test file that grades all solutions, mutants and variants."""
+SWEEP_FILES = (
+    *(f"tests/explore/test_{name}.py" for name in ("twin", "inside", "schedule")),
+    *(f"tests/check/test_{name}.py" for name in ("agreement", "linear", "benchmark")),
+)
+"""These files would double the time of `make test`, so the rest of the gate runs them."""
+SWEEPS = Step("sweeps", (*IN_THE_GATE, *SWEEP_FILES), sums_up=True)
 
 
 def quick_paths() -> list[str]:
@@ -47,11 +54,12 @@ def quick_rows() -> list[Row]:
     others = [path for path in quick_paths() if path not in algorithms + jobs]
     grader = [path for path in others if path.count("/") > 1]
     engine = [path for path in others if path not in grader]
+    ignored = [f"--ignore={file}" for file in SWEEP_FILES]
     tests = (
-        Step("engine tests", (*IN_THE_GATE, *engine), sums_up=True),
         Step("grader tests", (*IN_THE_GATE, *grader), sums_up=True),
-        Step("algorithms", (*IN_THE_GATE, *algorithms), sums_up=True),
+        Step("engine tests", (*IN_THE_GATE, *engine), sums_up=True),
         Step("job tests", (*IN_THE_GATE, *jobs), sums_up=True),
+        Step("algorithms", (*IN_THE_GATE, *ignored, *algorithms), sums_up=True),
     )
     return [
         (BYTECODE,),
@@ -72,14 +80,21 @@ def gate_rows() -> list[Row]:
         _tests("grading", "tests/course", "tests/grade", "tests/grader", "tests/steps"),
         _tests("documentation", "tests/docs"),
         _tests("real processes", "tests/live", "tests/hosted", lane="live"),
-        _tests("tools", "tests/tools", "tests/pictures"),
+        _tests("tools", "tests/tools", "tests/pictures", "tests/soak"),
+        SWEEPS,
     )
     return [(graders, *steps, TYPES, JAVASCRIPT)]
 
 
 def touched_rows(changed: Sequence[str]) -> list[Row]:
     """Return the checks of `make check`: `make test`, the types, and the gate's tests next to the changed files."""
-    steps = [_tests(path, path) for path in touched.test_paths(changed, (*quick_paths(), GRADERS))]
+    steps = []
+    for path in touched.test_paths(changed, (*quick_paths(), GRADERS, system_tests.ALONE)):
+        # A changed test file runs whole, because all of its tests may be outside the gate.
+        whole = Step(path, (*PYTEST, path), sums_up=True)
+        steps.append(whole if path.endswith(".py") else _tests(path, path))
+    if any(re.match(r"(src/distlab|tests)/(check|explore)/", path) for path in changed):
+        steps.append(SWEEPS)
     for lab in touched.labs(changed):
         command = (*IN_THE_GATE, "-k", f"{lab}_", "tests/labs", GRADERS)
         steps.append(Step(lab, command, sums_up=True))
@@ -103,6 +118,14 @@ def other_pythons() -> Row:
     )
 
 
+def large_tests() -> Step:
+    """Return the step that repeats the gate's sweeps with their large sizes (tests/sizes.py)."""
+    tests = sorted(ROOT.glob("tests/*/test_*.py"))
+    files = [str(each) for each in tests if re.search(r"(?m)^from tests.*sizes", each.read_text())]
+    command = ("env", "DISTLAB_LARGE_TESTS=1", str(BIN / "pytest"), "--quiet", *files)
+    return Step("large tests", command, sums_up=True)
+
+
 def searches(minutes: float) -> Row:
     """Return the nightly searches. The new seeds get ``minutes`` of CPU time."""
     command = ("python", "-m", "tools.new_seeds", f"--minutes={minutes}")
@@ -113,7 +136,7 @@ def searches(minutes: float) -> Row:
 
 def all_rows() -> list[Row]:
     """Return the checks of `make test-all`, which then also runs the other system tests."""
-    return [*quick_rows(), *gate_rows(), other_pythons()]
+    return [*quick_rows(), *gate_rows(), (large_tests(), *other_pythons())]
 
 
 def check_rows(rows: Sequence[Row], interval: float = PROGRESS) -> bool:
@@ -135,7 +158,7 @@ def _parser() -> argparse.ArgumentParser:
     checks.add_argument("--quick", action="store_true", help="run the checks of `make test`")
     checks.add_argument("--ci", action="store_true", help="run the rest of the gate")
     checks.add_argument("--system", "--second", action="store_true", help="run other system tests")
-    checks.add_argument("--nightly", action="store_true", help="run the other Pythons and searches")
+    checks.add_argument("--nightly", action="store_true", help="run the nightly checks")
     checks.add_argument("--searches", action="store_true", help="try new seeds and bug pairs")
     parser.add_argument("--only", default="", help="with --system: a word in the files' paths")
     parser.add_argument("--since", default="", help="with --touched: the commit before the change")
@@ -152,7 +175,7 @@ def _rows(asked: argparse.Namespace) -> list[Row]:
     if asked.ci:
         return gate_rows()
     if asked.nightly:
-        return [(BYTECODE,), (*other_pythons(), *searches(asked.minutes))]
+        return [(BYTECODE,), (large_tests(), *other_pythons(), *searches(asked.minutes))]
     if asked.searches:
         return [searches(asked.minutes)]
     return [(BYTECODE,)] if asked.system else all_rows()

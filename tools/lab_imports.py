@@ -16,6 +16,7 @@ from types import FunctionType, ModuleType
 import pytest
 
 from distlab.core.overlay import overlay, prefer
+from distlab.grade.runs.earlier_labs import play
 
 GRADING = Path(__file__).resolve().parent.parent / "grading"
 
@@ -31,6 +32,8 @@ class Imports:
         """Return to this moment, but keep the modules that depend on no solution. Return whether any was dropped."""
         later = {name: m for name, m in _loaded().items() if self._modules.get(name) is not m}
         stale = {name for name in later if name in self._modules or _is_foreign(name, later[name])}
+        if stale:  # these modules load a solution while they are imported, and only then
+            stale |= {name for name, module in later.items() if vars(module).get("play") is play}
         while stale and (more := {n for n in later.keys() - stale if _uses(n, later[n], stale)}):
             stale |= more
         for name in stale:

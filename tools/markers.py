@@ -15,6 +15,7 @@ import pytest
 PROTECTING = "tests/protecting.toml"
 _EVENTS = {
     **dict.fromkeys(("subprocess.Popen", "os.system", "os.posix_spawn"), "starts a program"),
+    "socket.sendmsg": "starts a program",  # with a fork server that is already running
     **dict.fromkeys(("socket.bind", "socket.connect"), "opens a socket"),
 }
 _uses: list[str] = []
@@ -29,9 +30,12 @@ def protecting(root: Path) -> tuple[str, ...]:
     return tuple(f"tests/{name}" for names in kinds.values() for name in names)
 
 
-def _audit(event: str, _: object) -> None:
+def _audit(event: str, arguments: tuple[object, ...]) -> None:
     # An exception here would leave the test's threads waiting for the program.
-    if event in _EVENTS and threading.current_thread() not in _earlier_threads:
+    if event not in _EVENTS or threading.current_thread() in _earlier_threads:
+        return
+    # Whether the warm-ups must be recorded depends on a cache, which must not decide a test's result.
+    if "warmup_recorder" not in str(arguments[:2]):
         _uses.append(_EVENTS[event])
 
 

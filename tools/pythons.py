@@ -59,11 +59,12 @@ def main() -> int:
     python = interpreter(asked.version)
     # An outer make passes its own PYTHON in MAKEFLAGS.
     environment = os.environ | {"PYTHON": python, "MAKEFLAGS": ""}
-    slow = [".venv/bin/python", "-m", "tools.check", "--step=types", "--step=slow tests"]
+    types = [".venv/bin/python", "-m", "tools.typecheck"]
     options = ["--quiet", "--disable-pip-version-check", "--require-hashes", "--no-deps"]
     optional = [".venv/bin/python", "-m", "pip", "install", *options, "-r", "requirements-ci.lock"]
-    # `make test` must pass without the optional packages, but the slow tests need mrjob.
-    tests = [["make", "test"], optional, slow, [".venv/bin/pytest", "--quiet", INTROSPECTION]]
+    # `make test` must pass without the optional packages, but some of its tests need mrjob.
+    rest = [".venv/bin/pytest", "--quiet", "tests/jobs", "tests/grader/test_outcomes.py"]
+    tests = [["make", "test"], optional, types, [*rest, INTROSPECTION]]
     live = [".venv/bin/pytest", "--quiet", "--timeout=1800", *LIVE_RUNS]
     with tempfile.TemporaryDirectory(prefix="distlab-python-") as copy:
         copy_project(Path(copy))

@@ -5,6 +5,7 @@ continues where the previous one stopped, and starts again after any change.
 """
 
 import hashlib
+import os
 import subprocess
 import sys
 from collections import Counter
@@ -55,7 +56,7 @@ def run(only: str) -> bool:
         print(f"This run: {totals}")
         print(f"{tests.total() - left} of {tests.total()} tests are in files that have passed.")
         if others := every.total() - tests.total():
-            print(f"Not checked: the {others} tests without {only!r} in their path.")
+            print(f"Not checked: {others} more, in files without {only!r} in their path.")
     return not left
 
 
@@ -70,7 +71,9 @@ def _collected() -> Counter[str]:
 
 
 def _hash_of_tree() -> str:
-    digest = hashlib.sha256(f"{sys.version} {git('rev-parse', 'HEAD^{tree}')}".encode())
+    # A file that has passed with skipped tests must not count for a run that forbids them.
+    setting = sys.version, os.environ.get("DISTLAB_NO_SKIPS")
+    digest = hashlib.sha256(f"{setting} {git('rev-parse', 'HEAD^{tree}')}".encode())
     for path in changed_files("HEAD"):
         file = ROOT / path
         if file.suffix not in (".log", ".out", ".tsv"):  # this run's output may go to such a file

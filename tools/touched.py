@@ -40,10 +40,14 @@ def test_paths(changed: Iterable[str], excluded: Iterable[str]) -> list[str]:
     for path in changed:
         if re.fullmatch(r"tests/(\w+/)?test_\w+\.py", path):
             found.add(path)
-        elif directory := re.match(r"(?:src/distlab/|tests/)?(\w+)/", path):
-            found.add("tests/labs" if directory[1] == "labs" else f"tests/{directory[1]}")
+        elif mirrored := re.match(r"(?:src/distlab|tests)/(\w+)/|(docs|tools)/", path):
+            found.add(f"tests/{mirrored[1] or mirrored[2]}")
     found -= set(excluded)
     covered = {*found, *excluded}
-    return sorted(
-        path for path in found if (ROOT / path).exists() and path.rpartition("/")[0] not in covered
-    )
+    paths = (path for path in found if path.rpartition("/")[0] not in covered)
+    return sorted(path for path in paths if path in _with_tests())
+
+
+def _with_tests() -> set[str]:
+    files = [file.relative_to(ROOT) for file in ROOT.glob("tests/**/test_*.py")]
+    return {str(path) for file in files for path in (file, file.parent)}

@@ -13,7 +13,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        script: [second-tier, nightly]
+        script: [system, nightly]
     runs-on: ubuntu-24.04
     # The tests of the sandbox and of several hosts create namespaces.
     container:

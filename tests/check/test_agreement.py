@@ -34,7 +34,6 @@ NEEDED = {
 
 
 @pytest.mark.parametrize("judge", JUDGES)
-@pytest.mark.slow
 def test_each_checker_agrees_with_brute_force(judge: str) -> None:
     seen: Counter[str] = Counter()
     differences = [text for seed in range(2000) if (text := JUDGES[judge](seed, seen))]

@@ -35,7 +35,6 @@ def test_benchmark_histories_have_successful_and_failed_swaps() -> None:
     assert 20 < done < len(swaps) - 20
 
 
-@pytest.mark.slow
 def test_the_benchmark_measures_and_plots_every_workload(tmp_path: Path) -> None:
     figures, picture = tmp_path / "figures.json", tmp_path / "plot.svg"
     command = [

@@ -309,7 +309,6 @@ def long_register(operations: int) -> list[Entry]:
 
 
 @pytest.mark.parametrize("spoil", [None, -1])
-@pytest.mark.slow
 def test_checking_work_is_linear_in_history_length(spoil: int | None) -> None:
     """This counts function calls; benchmarks/checkers/main.py measures the time."""
 

@@ -331,6 +331,7 @@ def test_transactions_that_read_nothing_are_unknown(
     assert "unknown: no transaction that was committed read anything" in capsys.readouterr().out
 
 
+@pytest.mark.system
 def test_a_last_record_that_nobody_read_is_lost_if_the_log_was_drained(tmp_path: Path) -> None:
     (tmp_path / "log.edn").write_text("""
         {:process 0 :type :invoke :f :send :value [[:send 0 1] [:send 0 2]]}

@@ -69,6 +69,7 @@ def search(node=Plain, workload=lambda random: [("a", Go())], check=lambda run: 
     return check_protocol({"a": node, "b": Plain}, workload, check, runs=10, **options)
 
 
+@pytest.mark.system
 def test_the_first_example_is_minimized_replayed_drawn_and_tried_first(tmp_path):
     def run(*words):
         done = subprocess.run(words, capture_output=True, text=True)
@@ -123,6 +124,7 @@ def test_only_the_allowed_faults_occur():
         assert not search(workload=lambda random: [], faults=()).faults
 
 
+@pytest.mark.system
 def test_the_cluster_runs_live(monkeypatch):
     monkeypatch.syspath_prepend(Path(__file__).parents[1])
     assert search(faults=["messages"], live=True).succeeded == 1

@@ -55,7 +55,7 @@ def column(file, heading):
     return [row[heading] for row in csv.DictReader(file.read_text("utf-8-sig").splitlines())]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @needs_sandbox
 def test_two_assignments_keep_their_own_lateness_and_totals(project):
     for name in ("framing.py", "echo.py"):
@@ -114,6 +114,7 @@ def test_two_assignments_keep_their_own_lateness_and_totals(project):
     assert not list((project / "out").glob("students/*/earlier"))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("options", "advice"),
     [
@@ -129,6 +130,7 @@ def test_an_unclear_request_is_refused(project, options, advice):
     assert advice in run(project, f"class in {options}", code=2)
 
 
+@pytest.mark.system
 @needs_sandbox
 def test_a_part_that_needs_the_students_own_modules_keeps_its_points(project):
     put(project / "course.toml", HEAD + FRAMES.replace("0A", "0B"))
@@ -181,6 +183,7 @@ def test_the_better_of_two_results_is_chosen_with_the_current_points():
     assert (record.earned, record.origins["0A"].on_own_modules) == (dearest.points, True)
 
 
+@pytest.mark.system
 @needs_sandbox
 def test_results_of_an_earlier_release_get_the_courses_points(project):
     shutil.copytree(PROJECT / "tests/course/class_of_first_release", project / "out")
@@ -193,6 +196,7 @@ def test_results_of_an_earlier_release_get_the_courses_points(project):
     assert "40 of 40 points" in (project / "out/students/right/index.html").read_text()
 
 
+@pytest.mark.system
 @needs_sandbox
 @pytest.mark.parametrize(("has_course", "grade"), [(False, "13.5"), (True, "18")])
 def test_results_of_the_second_release_merge(project, has_course, grade):
@@ -209,6 +213,7 @@ def test_results_of_the_second_release_merge(project, has_course, grade):
     assert not list((project / "out").rglob("*.yours*"))
 
 
+@pytest.mark.system
 @needs_sandbox
 def test_gradescopes_score_has_the_courses_points_and_late_penalty(project, tmp_path_factory):
     for name in ("Makefile", "LICENSE", "README.md", "pyproject.toml", "requirements.lock"):

@@ -57,7 +57,7 @@ def test_a_row_without_an_id_matches_but_a_namesakes_row_does_not(tmp_path):
     assert policy.strangers(students) == ["Wei Li"]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.skipif(not level().startswith("sealed:"), reason="this machine cannot seal")
 def test_student_tests_earn_points_in_the_sandbox_and_lateness_is_penalized(tmp_path):
     handout = (root() / "docs/labs/own-tests.md").read_text()

@@ -61,6 +61,7 @@ def test_a_table_survives_its_file_but_a_secret_is_not_stored(tmp_path, change):
     assert settle(out, seed=3, forget=["late"]).values == {"seed": 3}
 
 
+@pytest.mark.system
 @needs_sandbox
 def test_regrading_one_student_keeps_the_other_grades_and_changes_are_listed(project):
     for name in ("ada", "bob"):
@@ -76,6 +77,7 @@ def test_regrading_one_student_keeps_the_other_grades_and_changes_are_listed(pro
     assert column(grades, "points") == ["40", "28"]
 
 
+@pytest.mark.system
 @needs_sandbox
 def test_the_penalties_of_an_earlier_release_are_kept_until_they_are_forgotten(project):
     shutil.copytree(PROJECT / "tests/course/class_of_second_release", project / "out")

@@ -110,7 +110,6 @@ class Runs(RuleBasedStateMachine):
         self.percent, self.is_policy_edited = self.percent + 1, True
 
 
-@pytest.mark.nightly
 def test_no_grade_changes_unless_its_student_or_the_class_is_named(project):
     few = settings(max_examples=15, stateful_step_count=8, derandomize=True, deadline=None)
     with chdir(project):

@@ -7,6 +7,8 @@ import pytest
 from tests.cli.kept_log import ROOT
 from tests.command_line import output_of
 
+pytestmark = pytest.mark.system
+
 BANK = "lab4_transactions/tcc_bank.py"
 ON_TRY = "        # BEGIN SOLUTION 4C: refuse an invalid"
 
@@ -37,7 +39,6 @@ def combine(course, arguments, code):
     return shown
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(("lab", "parts"), [(11, "ABC"), (12, "ABCD")])
 def test_the_capstones_pass_on_the_second_solutions(course, lab, parts):
     shown = combine(course, f"--lab {lab} --solution reference --earlier alternative", 0)
@@ -63,7 +64,6 @@ def test_the_faulty_lab_is_found_among_several(course):
     assert "disappears with our solution of lab 5." in shown
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("statement", "message"),
     [

@@ -94,6 +94,7 @@ def saved_id(toy: Toy) -> str:
 # -- grade ------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_a_passing_grade_exits_with_0(toy: Toy) -> None:
     done = toy.run("grade")
     assert (done.returncode, done.stderr) == (0, "")
@@ -101,6 +102,7 @@ def test_a_passing_grade_exits_with_0(toy: Toy) -> None:
     assert (toy.root / ".distlab/progress.html").read_text().startswith("<!doctype html>")
 
 
+@pytest.mark.system
 def test_a_broken_promise_is_exit_code_1_and_its_screen_comes_last(
     broken: tuple[Toy, subprocess.CompletedProcess[str]],
 ) -> None:
@@ -115,6 +117,7 @@ def test_a_broken_promise_is_exit_code_1_and_its_screen_comes_last(
     assert done.stdout.rstrip().endswith(f"make show ID={saved_id(toy)}")
 
 
+@pytest.mark.system
 def test_a_crash_shows_the_students_line_and_none_of_ours(toy: Toy) -> None:
     toy.write(CRASHING)
     done = toy.run("grade", "--lab", "9")
@@ -126,6 +129,7 @@ def test_a_crash_shows_the_students_line_and_none_of_ours(toy: Toy) -> None:
     assert "Traceback" not in done.stdout + done.stderr
 
 
+@pytest.mark.system
 def test_an_unreplayable_failure_warns_and_costs_no_points(toy: Toy) -> None:
     toy.write("import time\n\n\n" + reference())
     done = toy.run("grade", "--lab", "9")
@@ -133,6 +137,7 @@ def test_an_unreplayable_failure_warns_and_costs_no_points(toy: Toy) -> None:
     assert "warning labs/lab9_toy/keeper.py:1: time: use self.now" in done.stdout
 
 
+@pytest.mark.system
 def test_not_started_is_exit_code_1_and_names_what_to_write(toy: Toy) -> None:
     toy.write(NOT_STARTED)
     done = toy.run("grade", "--lab", "9")
@@ -142,13 +147,13 @@ def test_not_started_is_exit_code_1_and_names_what_to_write(toy: Toy) -> None:
     assert "FAIL" not in done.stdout
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("name", ["9", "lab9", "lab9_toy", "LAB9"])
 def test_a_lab_has_three_names(toy: Toy, name: str) -> None:
     assert toy.run("grade", "--lab", name, "--runs", "3").returncode in (0, 1)
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "part", [["--part", "9a"], ["--lab", "9", "--part", "A"], ["--promise", "toy-s1"]]
 )
@@ -156,6 +161,7 @@ def test_a_part_or_promise_is_found_by_any_of_its_names(toy: Toy, part: list[str
     assert toy.run("grade", *part).returncode == 0
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("arguments", "complaint"),
     [
@@ -190,6 +196,7 @@ def test_invalid_arguments_exit_with_2_and_list_the_choices(
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.system
 def test_a_blocked_state_directory_exits_with_3(toy: Toy) -> None:
     (toy.root / ".distlab").write_text("a file, not a folder")
     done = toy.run("grade")
@@ -227,6 +234,7 @@ def test_each_error_has_its_exit_code_and_a_one_sentence_message(
     assert "Traceback" not in shown
 
 
+@pytest.mark.system
 def test_a_tree_without_labs_is_exit_code_3(tmp_path: Path) -> None:
     (tmp_path / "labs").mkdir()
     (tmp_path / "grading").mkdir()
@@ -235,6 +243,7 @@ def test_a_tree_without_labs_is_exit_code_3(tmp_path: Path) -> None:
     assert "no labs to grade" in done.stderr
 
 
+@pytest.mark.system
 def test_an_internal_error_exits_with_4_and_saves_the_traceback(toy: Toy) -> None:
     judges = toy.root / "grading/lab9_toy/storing/judges.py"
     judges.write_text(judges.read_text().replace("    kept = list(", "    1 / 0\n    kept = list("))
@@ -246,6 +255,7 @@ def test_an_internal_error_exits_with_4_and_saves_the_traceback(toy: Toy) -> Non
     assert "Traceback" in toy.run("grade", VERBOSE="1").stderr
 
 
+@pytest.mark.system
 def test_an_internal_error_in_one_part_does_not_stop_the_others(toy: Toy) -> None:
     lab = toy.root / "grading/lab9_toy/__init__.py"
     lab.write_text(
@@ -261,6 +271,7 @@ def test_an_internal_error_in_one_part_does_not_stop_the_others(toy: Toy) -> Non
     assert "part 9B: " in done.stderr
 
 
+@pytest.mark.system
 def test_a_broken_pipe_is_not_an_error(
     broken: tuple[Toy, subprocess.CompletedProcess[str]],
 ) -> None:
@@ -279,6 +290,7 @@ def test_a_broken_pipe_is_not_an_error(
     assert (done.returncode, done.stderr) == (141, b"")
 
 
+@pytest.mark.system
 def test_exports_are_written(toy: Toy, tmp_path: Path) -> None:
     kinds = ("json", "gradescope", "junit", "csv")
     done = toy.run("grade", *(f"--export={kind}:{tmp_path / kind}" for kind in kinds))
@@ -289,6 +301,7 @@ def test_exports_are_written(toy: Toy, tmp_path: Path) -> None:
     assert "TOY-S1" in (tmp_path / "csv").read_text()
 
 
+@pytest.mark.system
 def test_ctrl_c_ends_with_130_and_leaves_no_process(toy: Toy) -> None:
     slow = reference().replace(
         "        if put.id not in self.kept:",
@@ -313,6 +326,7 @@ def test_ctrl_c_ends_with_130_and_leaves_no_process(toy: Toy) -> None:
     assert not any(Path(f"/proc/{pid}").exists() for pid in children)
 
 
+@pytest.mark.system
 def test_the_progress_page_has_no_dead_link(
     broken: tuple[Toy, subprocess.CompletedProcess[str]],
 ) -> None:
@@ -326,6 +340,7 @@ def test_the_progress_page_has_no_dead_link(
 # -- after a failure --------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_a_replay_says_still_broken_then_fixed(tmp_path: Path) -> None:
     toy = planted(tmp_path, FORGETFUL)
     toy.run("grade")
@@ -364,6 +379,7 @@ def _deep(text: str) -> str:
     return "[" * 100_000
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "damage",
     [
@@ -392,6 +408,7 @@ def test_a_damaged_replay_is_exit_code_3_and_says_what_to_do(
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.system
 def test_a_replay_whose_fault_strikes_nothing_no_longer_applies(tmp_path: Path) -> None:
     toy = planted(tmp_path, reference().replace("if put.id not in self.kept:", "if True:"))
     assert toy.run("grade", "--lab", "9").returncode == 1
@@ -410,6 +427,7 @@ def test_a_replay_whose_fault_strikes_nothing_no_longer_applies(tmp_path: Path) 
     assert "the 99th message from server to client" in done.stdout
 
 
+@pytest.mark.system
 def test_stepping_without_a_keyboard_prints_every_change(
     broken: tuple[Toy, subprocess.CompletedProcess[str]],
 ) -> None:
@@ -419,7 +437,7 @@ def test_stepping_without_a_keyboard_prints_every_change(
     assert "  - kept = []\n  + kept = [7]" in done.stdout
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_one_schedule_alone_is_run_and_changes_nothing_else(toy: Toy) -> None:
     toy.write(reference().replace('        self.disk.sync("wal", "/")\n', ""))
     whole = toy.run("grade", "--lab", "9")
@@ -451,7 +469,7 @@ PARTS = (replace(PARTS[0], promises=(PROMISE,)),)
     part.write_text(part.read_text() + unit_test)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_every_command_sees_a_failed_unit_test(toy: Toy) -> None:
     with_a_unit_test(toy)
     toy.write("ANSWER = 54\n" + reference())
@@ -470,6 +488,7 @@ def test_every_command_sees_a_failed_unit_test(toy: Toy) -> None:
     assert "no counterexample has been saved yet" in toy.run("show").stderr
 
 
+@pytest.mark.system
 def test_after_a_program_that_cannot_be_imported_every_command_says_so(toy: Toy) -> None:
     toy.write("import nothing_of_that_name\n")
     toy.run("grade")
@@ -480,6 +499,7 @@ def test_after_a_program_that_cannot_be_imported_every_command_says_so(toy: Toy)
         assert "ModuleNotFoundError" in done.stdout
 
 
+@pytest.mark.system
 def test_a_picture_and_all_kinds_of_trace_are_written(
     broken: tuple[Toy, subprocess.CompletedProcess[str]],
 ) -> None:
@@ -494,6 +514,7 @@ def test_a_picture_and_all_kinds_of_trace_are_written(
     assert "1. client begins the operation Keep(id=7)" in toy.run("trace").stdout
 
 
+@pytest.mark.system
 def test_hints_come_one_at_a_time(tmp_path: Path) -> None:
     toy = planted(tmp_path, FORGETFUL)
     hints = '[TOY-S1]\nhints = ["What survives a crash?", "Look at on_put.", "Write before you answer."]\n'
@@ -507,6 +528,7 @@ def test_hints_come_one_at_a_time(tmp_path: Path) -> None:
     assert "3 of 3 shown" in toy.run("grade", "--lab", "9").stdout
 
 
+@pytest.mark.system
 def test_the_hint_is_for_the_failure_shown_last_and_not_for_an_older_one(tmp_path: Path) -> None:
     toy = planted(tmp_path, FORGETFUL)
     lab = toy.root / "grading/lab9_toy"
@@ -520,6 +542,7 @@ def test_the_hint_is_for_the_failure_shown_last_and_not_for_an_older_one(tmp_pat
     assert "of B" in toy.run("hint").stdout
 
 
+@pytest.mark.system
 def test_the_submission_is_reproducible_and_contains_the_students_work(toy: Toy) -> None:
     assert toy.run("submit").returncode == 0
     first = (toy.root / "submission.tar.gz").read_bytes()
@@ -534,6 +557,7 @@ def test_the_submission_is_reproducible_and_contains_the_students_work(toy: Toy)
     assert (toy.root / "submission.tar.gz").read_bytes() == first
 
 
+@pytest.mark.system
 def test_doctor_runs_all_checks(toy: Toy) -> None:
     done = toy.run("doctor")
     assert done.returncode in (0, 3)
@@ -545,6 +569,7 @@ def test_doctor_runs_all_checks(toy: Toy) -> None:
     assert "crc32c, in" in done.stdout
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("command", ["update", "live --lab 9", "bench"])
 def test_a_missing_feature_is_reported(toy: Toy, command: str) -> None:
     done = toy.run(*command.split())
@@ -552,6 +577,7 @@ def test_a_missing_feature_is_reported(toy: Toy, command: str) -> None:
     assert "Traceback" not in done.stderr
 
 
+@pytest.mark.system
 def test_help_imports_nothing_heavy(toy: Toy) -> None:
     assert toy.run("--help").returncode == 0
     imported = run_python("-X", "importtime", *COMMAND[1:], "--help")
@@ -596,6 +622,7 @@ class Terminal:
         return os.waitstatus_to_exitcode(os.waitpid(self.pid, 0)[1])
 
 
+@pytest.mark.system
 def test_a_terminal_shows_verdicts_before_the_report(toy: Toy) -> None:
     toy.write(FORGETFUL)
     terminal = Terminal(toy, "grade", "--lab", "9")
@@ -603,6 +630,7 @@ def test_a_terminal_shows_verdicts_before_the_report(toy: Toy) -> None:
     assert terminal.finish() == 1
 
 
+@pytest.mark.system
 def test_watch_grades_on_every_save_and_obeys_keys(toy: Toy) -> None:
     terminal = Terminal(toy, "watch", "--lab", "9")
     terminal.wait_for("q quit")
@@ -622,6 +650,7 @@ def test_watch_grades_on_every_save_and_obeys_keys(toy: Toy) -> None:
     assert terminal.finish() == 0
 
 
+@pytest.mark.system
 def test_skeletons_can_be_bare(toy: Toy) -> None:
     done = toy.run("skeleton", "--style", "bare", "--force")
     assert done.returncode == 0, done.stderr

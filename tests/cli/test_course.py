@@ -90,10 +90,12 @@ def test_no_command_drops_a_repeated_lab_or_part(name: str) -> None:
             assert option.multiple
 
 
+@pytest.mark.system
 def test_a_command_for_one_lab_refuses_two(release: Toy) -> None:
     assert "only one lab, but got 0, 1" in said(release, "own", "--lab", "0", "--lab", "1", code=2)
 
 
+@pytest.mark.system
 def test_course_lists_all_assignments(release: Toy) -> None:
     text = said(release, "course")
     assert (
@@ -104,6 +106,7 @@ def test_course_lists_all_assignments(release: Toy) -> None:
     assert "status not released yet" in text
 
 
+@pytest.mark.system
 def test_grade_shows_the_released_assignments(release: Toy) -> None:
     text = said(release, "grade", code=1)
     assert "hw1: RPC [bold], was due Wed 2020-02-05" in text
@@ -114,17 +117,20 @@ def test_grade_shows_the_released_assignments(release: Toy) -> None:
     assert "not in this release yet" in said(release, "grade", "--assignment", "hw3", code=2)
 
 
+@pytest.mark.system
 def test_a_part_outside_the_course_is_graded_but_does_not_count(release: Toy) -> None:
     text = said(release, "grade", "--part", "0b", "--part", "0d", code=1)
     assert "hw2: 0/15 points in 0B (of 40 in total)" in text
     assert "do not count: 0D" in text
 
 
+@pytest.mark.system
 def test_hint_stays_within_the_assignment(release: Toy) -> None:
     assert said(release, "hint", "--assignment", "hw2").startswith("0B, step 1")
     assert "is not in hw2" in said(release, "hint", "--assignment", "hw2", "--part", "0a", code=2)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("assignment", "packed", "is_late"), [("hw1", ["lab0"], True), ("hw2", ["lab0", "lab1"], False)]
 )
@@ -139,7 +145,7 @@ def test_submit_packs_the_labs_and_warns_after_the_deadline(
     assert sorted({name[5:9] for name in names}) == packed
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("arguments", "parts"),
     [([], "0A 0B 1A"), (["--assignment", "hw1"], "0A"), (["labs/lab0_rpc"], LAB_0)],
@@ -152,6 +158,7 @@ def test_pytest_selects_the_same_parts_as_grade(release: Toy, arguments, parts) 
     )
 
 
+@pytest.mark.system
 def test_changed_points_replace_those_of_stored_results(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.delenv("DISTLAB_FRESH")
     toy = planted(tmp_path, reference())
@@ -174,6 +181,7 @@ def test_changed_points_replace_those_of_stored_results(tmp_path: Path, monkeypa
     assert "last graded here: 10/10" in said(toy, "submit")
 
 
+@pytest.mark.system
 def test_an_outdated_grading_is_marked(tmp_path: Path) -> None:
     toy = planted(tmp_path, "raise ValueError\n")
     (toy.root / "course.toml").write_text(
@@ -192,6 +200,7 @@ def test_an_outdated_grading_is_marked(tmp_path: Path) -> None:
     assert "For 10%, write percent_per_day = 10." in overview
 
 
+@pytest.mark.system
 def test_an_update_names_new_assignments_and_solutions(tmp_path: Path) -> None:
     old, new = tmp_path / "old", tmp_path / "new"
     for folder, released in (
@@ -209,7 +218,7 @@ def test_an_update_names_new_assignments_and_solutions(tmp_path: Path) -> None:
     assert "hw" not in said(Toy(old), "update", "--input", str(new))
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_plan_is_written_once_and_the_order_of_its_parts_is_checked(tmp_path: Path) -> None:
     for name in ("grading", "solutions", "labs"):
         (tmp_path / name).symlink_to(root() / name)

@@ -13,6 +13,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.system
+
 PROJECT = Path(__file__).resolve().parents[2]
 DISTLAB = [sys.executable, "-m", "distlab"]
 GRADE = ("grade", "--lab", "0", "--part", "a", "--promise")
@@ -93,7 +95,6 @@ def failed_run(work):
     return work
 
 
-@pytest.mark.nightly
 def test_the_guide_shows_what_its_commands_print(work):
     guide = (PROJECT / "docs/debugging.md").read_text()
     printing = re.search(r"```text\n(.*)\n", guide)[1]
@@ -114,7 +115,6 @@ def test_the_guide_shows_what_its_commands_print(work):
             assert line.startswith("(Pdb)") or line.removesuffix("...") in output
 
 
-@pytest.mark.nightly
 def test_every_way_to_leave_a_breakpoint_is_clean(failed_run):
     failed_run.insert("echo.py", LOOKUP, "breakpoint()")
     for keys, code in [
@@ -139,9 +139,7 @@ def test_debug_rejects_events_that_do_not_exist(failed_run):
     assert "the number of an event" in failed_run.run("replay", "--debug", "x", code=2)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("options", [(), ("--sandbox",)])
-@pytest.mark.protects
 def test_grading_ignores_breakpoints_and_warns_once_about_each(work, options):
     work.insert("echo.py", LOOKUP, "breakpoint()")
     work.insert("framing.py", CHECKSUM, "import pdb; pdb.set_trace()")
@@ -151,7 +149,6 @@ def test_grading_ignores_breakpoints_and_warns_once_about_each(work, options):
         assert len(re.findall(warning, output)) == 1
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("options", [(), ("--sandbox",)])
 def test_reports_show_the_last_prints_without_control_characters(work, options):
     noise = r'print(*range(30), "\x1b[2J" + "x" * 9999, sep="\n")'
@@ -185,7 +182,6 @@ def test_a_crash_stops_in_the_handler_that_raises(work):
     assert "AssertionError" in output
 
 
-@pytest.mark.nightly
 def test_the_launch_configuration_runs_the_failure_in_the_debugged_process(failed_run):
     (launch,) = json.loads((PROJECT / ".vscode/launch.json").read_text())["configurations"]
     failed_run.insert("echo.py", LOOKUP, "import sys; print('editor:', 'pydevd' in sys.modules)")

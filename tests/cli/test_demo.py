@@ -51,7 +51,7 @@ def student_files(project: Path) -> dict[str, bytes]:
     return files_below(project, project / "labs") | files_below(project, project / ".distlab")
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_demo_passes_and_changes_no_student_file(project: Path, temporary: Path) -> None:
     before = student_files(project)
     done = subprocess.run(DEMO, capture_output=True, text=True, timeout=300, check=False)
@@ -72,7 +72,7 @@ def test_the_demo_passes_and_changes_no_student_file(project: Path, temporary: P
     assert not list(temporary.glob("distlab-demo-*"))
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.usefixtures("project")
 def test_the_demo_fails_if_the_bug_is_not_caught() -> None:
     script = (
@@ -85,7 +85,7 @@ def test_the_demo_fails_if_the_bug_is_not_caught() -> None:
     assert "Step 2" not in done.stdout
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.usefixtures("project")
 def test_ctrl_c_leaves_no_process_and_no_file(temporary: Path) -> None:
     with subprocess.Popen(DEMO, stdout=subprocess.PIPE, text=True, process_group=0) as process:
@@ -100,6 +100,7 @@ def test_ctrl_c_leaves_no_process_and_no_file(temporary: Path) -> None:
     assert not list(temporary.glob("distlab-demo-*"))
 
 
+@pytest.mark.system
 def test_in_a_release_the_demo_shows_no_solution_source(tmp_path: Path) -> None:
     student = Student(tmp_path / "course", release_tree(PROJECT, 2))
     output = student.types("make demo")

@@ -33,6 +33,7 @@ def taken(monkeypatch):
         yield port
 
 
+@pytest.mark.system
 def test_the_next_free_port_is_used(taken, started, capsys):
     assert run(["docs"]) == 0
     host, port = started[0][-1].split(":")
@@ -45,6 +46,7 @@ def test_the_next_free_port_is_used(taken, started, capsys):
     assert started[1] == started[0]
 
 
+@pytest.mark.system
 def test_a_requested_port_is_not_replaced(taken, started, capsys):
     assert run(["docs", "--port", str(taken)]) == SETUP
     assert f"port {taken} is in use: try make docs PORT=" in capsys.readouterr().err

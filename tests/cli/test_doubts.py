@@ -1,5 +1,7 @@
 """A job names the student's parts that have not passed in their current form."""
 
+import pytest
+
 from distlab.cli.clusters.doubts import doubts
 from distlab.cli.progress import remember
 from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report, State
@@ -52,6 +54,7 @@ def test_only_a_whole_pass_of_the_current_files_ends_the_doubt(tmp_path, monkeyp
         assert is_doubted() == matters, file
 
 
+@pytest.mark.system
 def test_a_job_warns_at_its_start_and_next_to_its_result(tmp_path):
     solved(tmp_path)
     (tmp_path / "job.py").write_text(JOB)

@@ -10,6 +10,8 @@ import pytest
 from distlab.grader.reports.exports import from_json
 from tests.cli.test_commands import FORGETFUL, Toy, planted
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).resolve().parents[2]
 BUG = "--part", "b", "--solution", "mutant:no-table"
 
@@ -33,7 +35,6 @@ def failures(part):
     return {promise.code: promise.broken for promise in part.promises if promise.broken}
 
 
-@pytest.mark.nightly
 def test_only_the_shown_failure_is_explained_and_the_report_is_the_same(project):
     report, part = grade(project)
     (shown,) = re.findall(r"BROKEN (\S+)", report)
@@ -57,7 +58,6 @@ def test_only_the_shown_failure_is_explained_and_the_report_is_the_same(project)
     )
 
 
-@pytest.mark.nightly
 def test_a_run_that_is_not_minimized_says_so_and_can_be_minimized_later(project):
     name = next(b.counterexample for b in failures(grade(project)[1]).values() if b.may_shrink)
     done = project.run("replay", "--id", name)
@@ -71,7 +71,6 @@ def test_a_run_that_is_not_minimized_says_so_and_can_be_minimized_later(project)
     assert (project.root / f".distlab/runs/{name}.json").exists()
 
 
-@pytest.mark.nightly
 def test_an_explanation_is_reused_with_its_result(project):
     del project.environment["DISTLAB_FRESH"]
     # A unit test's failure would be shown first, and has no trace.
@@ -85,7 +84,6 @@ def test_an_explanation_is_reused_with_its_result(project):
     assert trace.stat().st_mtime_ns == written
 
 
-@pytest.mark.nightly
 def test_a_deferred_failure_is_drawn_and_traced_on_request(project):
     name = [b for b in failures(grade(project)[1]).values() if b.counterexample][-1].counterexample
     drawn = project.run("show", "--id", name)
@@ -95,7 +93,6 @@ def test_a_deferred_failure_is_drawn_and_traced_on_request(project):
     assert len([json.loads(line) for line in traced.stdout.splitlines()]) > 3
 
 
-@pytest.mark.nightly
 def test_a_deferred_unit_test_gets_the_same_cause(project):
     source = (ROOT / "solutions/lab0_rpc/reference/framing.py").read_text()
     (project.root / "labs/lab0_rpc/framing.py").write_text(
@@ -136,7 +133,6 @@ def said(toy, *words):
     return " ".join(done.stdout.split())
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("narrator", "field", "missing"),
     [

@@ -24,6 +24,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.system
 def test_a_counterexample_is_run_again(project: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run(["replay", "--solution", "reference", "--neighbours", "0"]) == PASSED
     assert "OP-S1" in capsys.readouterr().out

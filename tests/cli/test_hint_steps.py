@@ -30,6 +30,7 @@ def said(tmp_path, monkeypatch, capsys):
     return output
 
 
+@pytest.mark.system
 def test_steps_appear_one_at_a_time_before_any_grading(said):
     STEPS.write_text('[A.framing]\nseal = ["Pack.", "Sum."]\n')
     first, second, third = (said("hint --lab 0 --part A") for _ in range(3))
@@ -38,6 +39,7 @@ def test_steps_appear_one_at_a_time_before_any_grading(said):
     assert third == second
 
 
+@pytest.mark.system
 def test_a_written_function_is_shown_only_by_name(said):
     FRAMING.write_text(SOLVED)
     assert said("hint --part 0a").startswith("0A: Asker.on_ask")
@@ -45,6 +47,7 @@ def test_a_written_function_is_shown_only_by_name(said):
     assert said("hint --part 0b --function server.on_start").startswith("0B: Server.on_start")
 
 
+@pytest.mark.system
 def test_the_report_and_the_hint_name_the_same_function(said):
     # The part is begun, but not with its first function.
     echo = FRAMING.with_name("echo.py")
@@ -55,12 +58,14 @@ def test_the_report_and_the_hint_name_the_same_function(said):
     assert said("hint --lab 0 --part a").startswith("0A: remainders")
 
 
+@pytest.mark.system
 def test_a_broken_promise_comes_before_the_steps(said):
     FRAMING.write_text(SOLVED.replace("return register ^ 0xFFFFFFFF", "return register"))
     said("grade --part 0a --promise RPC-S1")
     assert said("hint --part 0a").startswith("RPC-S1")
 
 
+@pytest.mark.system
 def test_a_lab_without_steps_has_its_other_hints(said):
     STEPS.unlink()
     assert said("hint --part 0a").startswith("RPC-S1")
@@ -89,6 +94,7 @@ def test_an_invalid_file_is_named(said, file, content):
     assert "Traceback" not in output
 
 
+@pytest.mark.system
 def test_the_only_unfinished_lab_needs_no_name(said):
     shutil.copytree(ROOT / "grading/lab1_mapreduce", "grading/lab1_mapreduce")
     assert "which lab?" in said("hint")
@@ -96,6 +102,7 @@ def test_the_only_unfinished_lab_needs_no_name(said):
     assert said("hint").startswith("0A: remainders")
 
 
+@pytest.mark.system
 def test_a_passed_part_has_steps_again_when_its_stub_is_restored(said):
     for name in ("framing.py", "echo.py"):
         shutil.copy(f"solutions/lab0_rpc/reference/{name}", FRAMING.parent)

@@ -10,6 +10,8 @@ import pytest
 from distlab.grade.project.layout import root
 from tests.command_line import COMMAND
 
+pytestmark = pytest.mark.system
+
 WARNING = "Hypothesis 6.1.2 draws other scenarios"
 
 

@@ -6,12 +6,15 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 import distlab
 from distlab.cli.program import SETUP
 
 COMMANDS = ["update --input ../release", "grade", "doctor", "log topics", "submit", "hint", "docs"]
 
 
+@pytest.mark.system
 def test_commands_write_nothing_outside_a_project(tmp_path: Path) -> None:
     packages = tmp_path / "lib" / "python3" / "site-packages"
     shutil.copytree(Path(distlab.__file__).parent, packages / "distlab")

@@ -61,6 +61,7 @@ assert termios.tcgetattr(0) == original
 """
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "steps",
     [

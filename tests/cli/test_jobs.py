@@ -18,6 +18,8 @@ from tests.cli.kept_scheduler import Sleepers, scheduler
 from tests.command_line import COMMAND, output_of
 from tests.live.json_client import run_documented_request
 
+pytestmark = pytest.mark.system
+
 linux = pytest.mark.skipif(sys.platform != "linux", reason="needs /proc")
 
 
@@ -76,7 +78,7 @@ def test_status_is_json_and_a_failures_output_stays_text(cluster):
     assert [task["exit_code"] for task in job["tasks"]] == [4, 8]
 
 
-@pytest.mark.parametrize("size", [10**7, pytest.param(10**9, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("size", [10**7, 10**9])
 def test_a_large_output_is_kept_whole(cluster, size):
     job = cluster.ended(cluster.submit(f"head -c {size} /dev/zero"))
     line = f"ulimit -d 500000; {shlex.join(COMMAND)} jobs logs {job.job} | wc -c"

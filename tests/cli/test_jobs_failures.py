@@ -17,7 +17,9 @@ from tests.command_line import output_of
 from tests.half_finished import project_with
 from tests.live.listing import below, listing
 
-SOLUTIONS = ["reference", pytest.param("alternative", marks=pytest.mark.nightly)]
+pytestmark = pytest.mark.system
+
+SOLUTIONS = ["reference", "alternative"]
 # A lock ends exactly when its process does, so a task that finds all three taken proves that its node is overfull.
 TAKE_A_SLOT = """
 for (1..3) { open $slot, ">", "$ENV{DISTLAB_NODE}.$_"; last if $has_slot = flock $slot, 6 }
@@ -106,7 +108,6 @@ def test_jobs_survive_the_kill_of_every_process(tmp_path):
     assert "other users have access" in output_of(tmp_path, *start, code=SETUP)
 
 
-@pytest.mark.nightly
 def test_a_paused_nodes_task_runs_elsewhere_and_its_first_attempt_ends(tmp_path):
     sleepers = Sleepers()
     with scheduler(tmp_path) as cluster:
@@ -128,7 +129,7 @@ def withhold_lab_3(project):
     )
 
 
-@pytest.mark.parametrize("is_withheld", [True, pytest.param(False, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("is_withheld", [True, False])
 def test_part_3a_alone_runs_the_pages_examples_and_survives_its_managers_death(
     tmp_path, is_withheld
 ):

@@ -10,7 +10,7 @@ from distlab.cli.program import FAILED, USAGE
 from tests.cli.kept_log import PATIENCE, until
 from tests.cli.kept_scheduler import PAGE, Sleepers, scheduler
 
-pytestmark = pytest.mark.timeout(3 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(3 * PATIENCE)]
 
 
 @pytest.fixture(scope="module")

@@ -18,6 +18,8 @@ from tests.cli.test_kafka_clients import consumer, create, in_sync, partitions, 
 from tests.cli.test_kafka_clients import log as log
 from tests.cli.test_kafka_limits import apis, ask, at_leader
 
+pytestmark = pytest.mark.system
+
 
 def new_topic(log, name, configs):
     log.admin.create_topics([NewTopic(name, 1, 3, config=configs)])[name].result()
@@ -49,7 +51,6 @@ def batch():
     return bytes(builder.build())
 
 
-@pytest.mark.nightly
 def test_supported_configs_are_described_and_others_are_refused(log):
     new_topic(log, "configured", {"retention.ms": "86400000", "max.message.bytes": "100"})
     (described,) = log.admin.describe_configs([ConfigResource("topic", "configured")]).values()

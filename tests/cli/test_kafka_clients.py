@@ -18,6 +18,8 @@ from tests.cli.kafka import PATIENCE, until
 from tests.cli.test_kafka_limits import ask
 from tests.command_line import COMMAND
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def log(kafka_cluster):

@@ -13,6 +13,8 @@ from kafka.record.default_records import DefaultRecordBatchBuilder
 from distlab.grade.solution import load_lab
 from tests.cli.kafka import Kafka, any_values, until
 
+pytestmark = pytest.mark.system
+
 load_lab("2")
 from grading.lab2_log.shared.kafka import apis, wire  # noqa: E402
 
@@ -158,7 +160,6 @@ def test_a_new_client_is_served_among_10_000_silent_connections(log):
         assert log.gateway()["connections"] <= 500
 
 
-@pytest.mark.protects
 def test_a_batch_keeps_its_bytes_and_the_broker_refuses_a_damaged_one(log):
     builder = DefaultRecordBatchBuilder(2, 0, False, -1, -1, -1, 1000)
     builder.append(0, 1_700_000_000_000, b"key", b"value", [("a", b"header")])

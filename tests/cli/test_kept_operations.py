@@ -9,6 +9,8 @@ import pytest
 from tests.cli.kept_log import Project, until
 from tests.live.json_client import run_documented_request
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def start(tmp_path):

@@ -14,7 +14,8 @@ from tests.cli.kept_systems import Lists, Refused, Registers, system_in
 from tests.command_line import COMMAND
 from tests.live.json_client import connected, run_documented_request
 
-NIGHTLY = pytest.mark.nightly
+pytestmark = pytest.mark.system
+
 BOTH = pytest.mark.parametrize("kind", [Registers, Lists])
 HANDOUTS = {Registers: ("c", "lab10-quorums.md"), Lists: ("13a", "lab13.md")}
 # This design of 13A detects a retry by its value.
@@ -45,7 +46,7 @@ def send(system, request, **changes):
 @BOTH
 @pytest.mark.parametrize(
     "solution",
-    ["reference", pytest.param("alternative", marks=NIGHTLY), pytest.param("own", marks=NIGHTLY)],
+    ["reference", "alternative", "own"],
 )
 def test_the_handouts_example_survives_invalid_requests_and_a_kill(project, kind, solution):
     part, page = HANDOUTS[kind]
@@ -76,7 +77,6 @@ def test_equal_values_are_all_appended(project):
         assert "your code in this run: 13A" in system.output()
 
 
-@NIGHTLY
 @BOTH
 @pytest.mark.parametrize("solution", ["reference", "alternative", "own"])
 def test_a_kill_during_concurrent_writes_loses_no_acknowledged_one(project, kind, solution):
@@ -100,7 +100,6 @@ def test_a_kill_during_concurrent_writes_loses_no_acknowledged_one(project, kind
             assert system.call(node, "Get", key=key, **reading)["value"] in (key, [key])
 
 
-@NIGHTLY
 @pytest.mark.parametrize(("kind", "node"), [(Registers, "r2"), (Lists, "s2")])
 def test_a_member_that_loses_its_disk_during_a_run_stays_down(tmp_path, kind, node):
     with system_in(kind, tmp_path) as system:

@@ -40,6 +40,7 @@ def with_data(kind, folder):
     assert [file.read_text() for file in mine] == ["mine", "mine"]
 
 
+@pytest.mark.system
 def test_lab_9_keeps_every_write_that_was_acknowledged_before_the_kill(tmp_path):
     acknowledged, numbers = {}, itertools.count()
 
@@ -76,6 +77,7 @@ def kazoo(ensemble):
         client.close()
 
 
+@pytest.mark.system
 def test_lab_6_keeps_its_znodes(tmp_path):
     paths = []
     with with_data(Ensemble, tmp_path) as ensemble:
@@ -89,6 +91,7 @@ def test_lab_6_keeps_its_znodes(tmp_path):
                 assert {client.get(path)[0] for path in paths} == {b"value"}
 
 
+@pytest.mark.system
 def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
     with with_data(Project, tmp_path) as log:
         log.log("topics", "create", "orders")
@@ -102,9 +105,7 @@ def test_lab_2_keeps_its_records_and_committed_offsets(tmp_path):
             assert [line for line in seen if line.startswith(("killed", "stopped"))] == lines
 
 
-# Each case starts a cluster, so the first tier opens only the oldest directory and the newest.
-BETWEEN = [pytest.param(commit, marks=pytest.mark.nightly) for commit in COMMITS[4:-1]]
-since_data_directories = pytest.mark.parametrize("commit", [COMMITS[3], *BETWEEN, COMMITS[-1]])
+since_data_directories = pytest.mark.parametrize("commit", COMMITS[3:])
 
 
 def with_stored_data(kind, folder, commit):
@@ -113,18 +114,21 @@ def with_stored_data(kind, folder, commit):
     return with_data(kind, folder)
 
 
+@pytest.mark.system
 @since_data_directories
 def test_lab_9_opens_stored_baselines_and_later_writes(tmp_path, commit):
     with with_stored_data(Store, tmp_path, commit) as store, store.gateway() as client:
         assert client.mget("order-1", "order-2", "order-3") == ["old", "new", None]
 
 
+@pytest.mark.system
 @since_data_directories
 def test_lab_6_opens_stored_znodes(tmp_path, commit):
     with with_stored_data(Ensemble, tmp_path, commit) as ensemble, kazoo(ensemble) as client:
         assert [client.get(path)[0] for path in ("/team", "/team/n-0000000000")] == [b"ada", b"bob"]
 
 
+@pytest.mark.system
 @since_data_directories
 def test_lab_2_opens_stored_records_and_committed_offsets(tmp_path, commit):
     with with_stored_data(Project, tmp_path, commit) as log:

@@ -8,6 +8,8 @@ import pytest
 
 from tests.cli.kept_log import Project, until
 
+pytestmark = pytest.mark.system
+
 
 def test_what_is_produced_is_consumed_in_order(project: Project) -> None:
     assert "created plain: 1 partition, 3 replicas" in project.log("topics", "create", "plain")
@@ -68,7 +70,6 @@ def test_nothing_acknowledged_is_lost_when_the_leader_is_killed(project: Project
     assert re.search(r"\d from 0, \d from 1", described)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("victim", ["leader", "c1"])
 def test_a_producer_writes_each_record_once_and_in_order_despite_kills(
     project: Project, victim: str
@@ -116,7 +117,6 @@ def test_keyless_records_are_spread_and_their_offsets_are_printed(project: Proje
     assert {line.split()[0] for line in said[:-1]} == {"spread-0", "spread-1", "spread-2"}
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("words", "code", "said"),
     [

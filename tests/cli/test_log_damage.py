@@ -9,6 +9,8 @@ import pytest
 
 from tests.cli.kept_log import Project
 
+pytestmark = pytest.mark.system
+
 COUNT = 2000
 VALUES = [str(n) for n in range(COUNT)]
 SEGMENT = f"{0:020}.log"
@@ -62,7 +64,6 @@ def is_in_sync(project: Project, topic: str) -> bool:
     return row[4:7] == ["b1", "b2", "b3"]
 
 
-@pytest.mark.nightly
 def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Project) -> None:
     made(damaged, "hurt")
     damaged.take_down("b1")
@@ -77,7 +78,6 @@ def test_a_missing_index_is_rebuilt_and_a_torn_tail_is_truncated(damaged: Projec
     assert read(damaged, "hurt") == VALUES
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("damage", ["flipped", "truncated"])
 def test_a_broker_with_a_corrupt_segment_copies_the_partition_again(
     damaged: Project, damage: str
@@ -97,7 +97,6 @@ def test_a_broker_with_a_corrupt_segment_copies_the_partition_again(
     assert read(damaged, topic) == VALUES
 
 
-@pytest.mark.nightly
 def test_corruption_on_a_leader_is_reported_and_the_next_leader_has_the_data(
     damaged: Project,
 ) -> None:

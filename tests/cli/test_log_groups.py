@@ -9,6 +9,8 @@ import pytest
 
 from tests.cli.kept_log import Project
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def consumer(project: Project) -> Iterator[Callable[..., subprocess.Popen[str]]]:
@@ -37,7 +39,6 @@ def lags(project: Project, group: str) -> dict[str, str]:
     return {row[0]: row[3] for row in rows}
 
 
-@pytest.mark.nightly
 def test_a_group_resumes_from_its_committed_offsets(project: Project) -> None:
     made(project, "again", range(10))
     words = ("consume", "again", "--group", "resumed", "--from-beginning")
@@ -85,7 +86,6 @@ def test_ctrl_c_commits_the_printed_records(
     assert lags(project, "manners") == {"polite-0": "0"}
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("victim", ["g1", "g2", "offsets", "m1"])
 def test_committed_offsets_survive_a_kill(project: Project, victim: str) -> None:
     topic, group = f"durable-{victim}", f"durable.{victim}"

@@ -23,7 +23,7 @@ from tests.cli.kept_systems import (
     system_in,
 )
 
-pytestmark = pytest.mark.timeout(5 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(5 * PATIENCE)]
 
 RECOVERS = None
 CLUSTER = "_state/cluster"
@@ -51,16 +51,6 @@ NODES = {
     "13-others": (Lists, "client _tickets", RECOVERS),
 }
 ENDINGS = {"ctrl_c": "stop", "kill": "kill_all"}
-FIRST_TIER = (
-    "2-broker-removed-kill",
-    "3-spool-one_file-kill",
-    "4-database-older-kill",
-    "5-store-removed-kill",
-    "6-log-older-kill",
-    "9-machine-removed-kill",
-    "10-replica-older-kill",
-    "13-server-removed-kill",
-)
 
 
 def removed(path, older):
@@ -84,8 +74,7 @@ def older(path, older):
 def cases():
     for node, damage, ending in itertools.product(NODES, (removed, one_file, older), ENDINGS):
         name = f"{node}-{damage.__name__}-{ending}"
-        marks = () if name in FIRST_TIER else pytest.mark.nightly
-        yield pytest.param(node, damage, ending, id=name, marks=marks)
+        yield pytest.param(node, damage, ending, id=name)
 
 
 def is_copied(system, target):
@@ -166,7 +155,6 @@ def test_a_streaming_job_does_not_resume_without_its_store(tmp_path, history):
             system.start()
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("node", ["2-kafka", "3-spool", "4-coordinator", "4-database"])
 def test_a_system_works_again_once_its_loss_is_accepted(tmp_path, history, node):
     kind, pattern, _ = NODES[node]
@@ -178,7 +166,6 @@ def test_a_system_works_again_once_its_loss_is_accepted(tmp_path, history, node)
         system.add()
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize(
     ("kind", "letters"), [(Log, "b"), (Log, "c"), (Znodes, "sq"), (Keys, "m")], ids=list("bcsm")
@@ -197,7 +184,6 @@ def test_every_copy_is_erased_in_turn_while_the_cluster_runs(tmp_path, kind, let
             system.check()
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("kind", "lost"), [(Log, "b3/disk/numbers-0"), (Keys, "m2")], ids=list("bm")
 )

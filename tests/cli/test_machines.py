@@ -20,7 +20,7 @@ def toy(tmp_path_factory: pytest.TempPathFactory) -> Toy:
     return toy
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("value", ["", "0", "1", "-5", "abc", "²", "99999999999"])
 def test_an_invalid_terminal_size_hides_no_output(toy: Toy, value: str) -> None:
     done = toy.run("submit", COLUMNS=value, LINES=value)
@@ -28,7 +28,7 @@ def test_an_invalid_terminal_size_hides_no_output(toy: Toy, value: str) -> None:
     assert not done.stderr
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "environment",
     [
@@ -41,7 +41,6 @@ def test_an_invalid_terminal_size_hides_no_output(toy: Toy, value: str) -> None:
     ],
     ids=str,
 )
-@pytest.mark.protects
 def test_unencodable_characters_do_not_change_the_verdict(
     toy: Toy, environment: dict[str, str]
 ) -> None:
@@ -51,7 +50,7 @@ def test_unencodable_characters_do_not_change_the_verdict(
     assert not done.stderr
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("closed", [">&-", "2>&-", "<&-", "<&- >&- 2>&-"])
 def test_a_closed_stream_changes_no_exit_code(toy: Toy, closed: str) -> None:
     done = subprocess.run(
@@ -68,6 +67,7 @@ OFFLINE = ("unshare", "--user", "--map-root-user", "--net")
 """Runs a command where the loopback interface is down."""
 
 
+@pytest.mark.system
 def test_an_offline_machine_gets_a_notice_and_still_grades(toy: Toy) -> None:
     if subprocess.run([*OFFLINE, "true"], capture_output=True, check=False).returncode:
         pytest.skip("networks cannot be made here")

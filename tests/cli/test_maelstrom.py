@@ -19,6 +19,8 @@ from tests.command_line import COMMAND
 from tests.live.listing import listing
 from tests.stored import files_of
 
+pytestmark = pytest.mark.system
+
 PROGRAMS = Path(__file__).with_name("maelstrom_programs")
 ECHO = ("-w", "echo", "--node-count", "1", "--bin", sys.executable, str(PROGRAMS / "echo.py"))
 needs_node = pytest.mark.skipif(not shutil.which("node"), reason="Node.js is not installed")
@@ -58,7 +60,6 @@ def have_ended(folder):
     return pids and not [row for row in listing() if row.pid in pids and row.state[0] != "Z"]
 
 
-@pytest.mark.repetitive
 @needs_node
 @pytest.mark.parametrize(
     ("workload", "mode", "recheck"),
@@ -87,7 +88,6 @@ def test_a_correct_program_is_valid_and_its_history_can_be_checked_again(
         assert run(str(folder / "history.jsonl"), *options, command="check")[0] == 0
 
 
-@pytest.mark.repetitive
 @needs_node
 @pytest.mark.parametrize(
     ("workload", "mode", "expected"),
@@ -109,7 +109,6 @@ def test_a_wrong_program_is_shown_with_its_operations(run, workload, mode, expec
         assert f"{name} on n" in text
 
 
-@pytest.mark.nightly
 @needs_node
 def test_a_minimized_counter_failure_marks_the_lost_addition(run):
     _, text = run(*server("g-counter", "sends-once", "--nemesis", "partition", "--shrink", "30"))
@@ -135,7 +134,6 @@ def test_every_register_is_read_at_the_end(run, tmp_path):
     assert keys == {event["value"][0] for event in events if event.get("final?")}
 
 
-@pytest.mark.nightly
 @needs_node
 def test_a_failure_in_virtual_time_repeats_and_is_minimized(run, tmp_path):
     words = server("broadcast", "sends-once", "--nemesis", "partition")
@@ -150,7 +148,6 @@ def test_a_failure_in_virtual_time_repeats_and_is_minimized(run, tmp_path):
     assert first == second
 
 
-@pytest.mark.nightly
 @needs_node
 def test_the_seed_decides_the_programs_random_numbers(run, tmp_path):
     for seed in "112":
@@ -169,7 +166,6 @@ def test_a_program_in_real_time_is_valid_with_maelstroms_own_command_line(run, t
     until(lambda: have_ended(tmp_path))
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("mode", "expected"),
     [
@@ -234,7 +230,6 @@ def test_the_summary_counts_the_operations_that_busy_clients_skip(run):
     assert "more were skipped" in run(*server("lin-kv", "correct", "--latency", "300"))[1]
 
 
-@pytest.mark.repetitive
 @needs_node
 @pytest.mark.parametrize(
     ("workload", "mode", "expected"),

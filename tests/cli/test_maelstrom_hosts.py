@@ -10,6 +10,8 @@ import pytest
 
 from distlab.cli.program import run
 
+pytestmark = pytest.mark.system
+
 PROGRAMS = Path(__file__).with_name("maelstrom_programs")
 OPTIONS = "-w unique-ids --node-count 1 --concurrency 4 --rate 200 --seed 1 --shrink 16"
 
@@ -46,7 +48,6 @@ def node(request, language, mode, tmp_path):
     ]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("language", "mode"),
     [("python", "threads"), ("python", "asyncio"), ("python", "polling"), ("go", "threads")],
@@ -59,7 +60,6 @@ def test_a_correct_program_is_valid_and_repeats_exactly(node, tmp_path, capsys):
     assert "noise" in first
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("language", "mode"), [("python", "racy"), ("python", "crash"), ("go", "racy")]
 )

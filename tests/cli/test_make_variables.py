@@ -40,6 +40,7 @@ def arguments(words):
     return program.resolve_command(click.Context(program), words)[2]
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", TARGETS)
 def test_every_option_has_a_variable(make, name):
     for option in program.get_command(None, name).params:
@@ -67,27 +68,32 @@ def test_the_help_lists_every_option_or_ends_with_dots(name):
     )
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("value", ['it\'s "a"  b', "~/a#b$c/é", "$(shell false", "a=b,c\\", "-x"])
 def test_values_are_unchanged(make, value):
     words = make("class", f"SUBMISSIONS={value}", f"COLUMN={value}")
     assert arguments(words) == [f"--column={value}", "--", value]
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("value", ["0", "no", "False", ""])
 def test_a_flag_can_be_off(make, value):
     assert arguments(make("class", f"DRY_RUN={value}")) == []
     assert arguments(make("live", KEEP=value)) == []
 
 
+@pytest.mark.system
 def test_an_unknown_variable_is_rejected_with_a_suggestion(make, capsys):
     assert run(make("class", "ROSTR=x")) == 2
     assert "make class has no variable ROSTR. Did you mean ROSTER?" in capsys.readouterr().err
 
 
+@pytest.mark.system
 def test_settings_are_not_options(make):
     assert arguments(make("grade", "PYTHON=python3", "VERBOSE=1", "SHELL=/bin/sh")) == []
 
 
+@pytest.mark.system
 def test_only_the_released_variables_come_from_the_environment(make):
     others = dict.fromkeys(("JOBS", "COLUMN", "GROUPS", "ADDRESS", "STUDENT", "DEBUG", "PORT"), "1")
     assert arguments(make("class", LAB="2", **others)) == ["--lab=2"]
@@ -95,6 +101,7 @@ def test_only_the_released_variables_come_from_the_environment(make):
     assert arguments(make("grade", "LAB=1", LAB="2", SEALED="1")) == ["--lab=1", "--sandbox"]
 
 
+@pytest.mark.system
 def test_the_variables_of_a_parent_makefile_cause_only_a_warning(make, capsys):
     words = make("grade", "LAB=2", MAKELEVEL="1", MAKEFLAGS=" -- TERM_NAME=fall")
     assert arguments(words) == ["--lab=2"]

@@ -16,6 +16,8 @@ from tests.command_line import COMMAND, output_of
 from tests.half_finished import project_with
 from tests.live.listing import below, listing
 
+pytestmark = pytest.mark.system
+
 PAGE = (root() / "docs/labs/lab1-jobs.md").read_text()
 RUN = ("live", "--lab=1", "--job=job.py", "--input=in", "--out=out", "--parallelism=2")
 MRJOB = "from mrjob.job import MRJob\nfrom mrjob.step import *\nclass Job(MRJob):\n"
@@ -24,10 +26,6 @@ DIVIDERS = {
     "streaming": "mapper = '''perl -lne 'print 6 / $_' '''",
     "mrjob": MRJOB + "    def mapper(self, _, line):\n        yield 0, 6 // int(line)\n",
 }
-
-
-def at_night(*values):
-    return pytest.param(*values, marks=pytest.mark.nightly)
 
 
 @pytest.fixture
@@ -79,7 +77,7 @@ def test_the_examples_give_the_output_on_the_page(project):
     [
         *zip(MAPPERS, ["reference", "alternative"] * 2, [()] * 4, strict=True),
         *(
-            at_night(kind, solution, (10_000, 50_000_000))
+            pytest.param(kind, solution, (10_000, 50_000_000))
             for kind in MAPPERS
             for solution in ("reference", "alternative")
         ),
@@ -94,7 +92,6 @@ def test_each_kind_gives_the_plain_answer_although_workers_are_killed(
     assert sorted(results(project)) == counted(words)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize("kind", MAPPERS)
 def test_without_a_reducer_the_output_is_in_input_order(project, kind, solution):
@@ -104,7 +101,6 @@ def test_without_a_reducer_the_output_is_in_input_order(project, kind, solution)
     assert results(project) == [word + b"\t1" for word in words]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize("kind", MAPPERS)
 def test_empty_input_gives_empty_output(project, kind, solution):
@@ -113,7 +109,7 @@ def test_empty_input_gives_empty_output(project, kind, solution):
     assert results(project) == []
 
 
-@pytest.mark.parametrize("kind", ["plain", "streaming", at_night("mrjob")])
+@pytest.mark.parametrize("kind", ["plain", "streaming", pytest.param("mrjob")])
 def test_a_bad_record_is_named_and_can_be_skipped(project, kind):
     said = run(project, DIVIDERS[kind], code=FAILED)
     # The two bad lines may be in different tasks, and the first failure ends the job.
@@ -170,7 +166,6 @@ def test_an_mrjob_program_has_steps_files_arguments_and_sorted_values(project):
     assert results(project) == [b'"all"\t"0+0+1+3.."']
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("job", "options", "code", "message"),
     [
@@ -224,7 +219,7 @@ def test_a_runtime_that_loses_values_is_noticed(project):
     )
 
 
-@pytest.mark.parametrize("number", [signal.SIGKILL, at_night(signal.SIGINT)])
+@pytest.mark.parametrize("number", [signal.SIGKILL, pytest.param(signal.SIGINT)])
 def test_an_interrupted_job_leaves_no_process_and_can_start_again(project, number):
     (project / "in").write_text("a\nb\n")
     (project / "job.py").write_text("mapper = 'sleep 600 | (touch started; cat)'")

@@ -13,6 +13,7 @@ from tests.grade.toygrader import grade, reference, tree
 LITTER = ["._keeper.py", "keeper (1).py", "flycheck_keeper.py", ".history/keeper.py", "keeper.py~"]
 
 
+@pytest.mark.system
 def test_an_editors_files_affect_neither_watching_nor_grading(tmp_path):
     lab = tree(tmp_path, reference()) / "labs/lab9_toy"
     before = stamp(lab)
@@ -26,6 +27,7 @@ def test_an_editors_files_affect_neither_watching_nor_grading(tmp_path):
     assert unparsed(lab).startswith("helper.py, line 1")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("value", ["x" * 300, "loop"])
 def test_the_pytest_plugin_accepts_any_option_of_an_unrelated_project(tmp_path, value):
     (tmp_path / "loop").symlink_to("loop")

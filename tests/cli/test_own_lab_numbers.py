@@ -45,6 +45,7 @@ def test_our_code_never_loads_another_lab_by_its_number():
     assert [file for file in files if call.search(file.read_text())] == []
 
 
+@pytest.mark.system
 def test_a_number_selects_the_own_lab_and_a_full_name_selects_ours(project):
     assert lab_names() == ["lab4_toy", "lab11_payments"]
     assert find_lab_name("lab4") == "lab4_toy"
@@ -55,6 +56,7 @@ def test_a_number_selects_the_own_lab_and_a_full_name_selects_ours(project):
         chosen(f"4,{ours}", "", "", 1, "own", "reference")
 
 
+@pytest.mark.system
 def test_two_own_labs_with_one_number_are_refused_by_name(project):
     shutil.copytree(project / "grading/lab4_toy", project / "grading/lab4_zoo")
     for look_up in (lab_names, lambda: find_lab_name("4")):
@@ -63,6 +65,7 @@ def test_two_own_labs_with_one_number_are_refused_by_name(project):
     assert find_lab_name("lab4_zoo") == "lab4_zoo"
 
 
+@pytest.mark.system
 def test_an_assignment_has_only_the_own_lab(project):
     (project / "course.toml").write_text(COURSE)
     assert "10/10" in said(Toy(project), "grade", "--assignment", "hw1", "--runs", "1")
@@ -70,6 +73,7 @@ def test_an_assignment_has_only_the_own_lab(project):
     assert "is not in hw1" in said(Toy(project), *ours, code=2)
 
 
+@pytest.mark.system
 def test_a_capstone_still_runs_our_lab(project):
     command = ("combine", "--lab", "11", "--part", "a", "--solution", "reference")
     assert "lab4_transactions" in said(Toy(project), *command, "--earlier", "reference")

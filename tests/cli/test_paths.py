@@ -23,6 +23,7 @@ def toy(tmp_path: Path) -> Toy:
     return toy
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("option", ["--out", "--output"])
 def test_tilde_is_expanded_without_a_shell(toy: Toy, option: str) -> None:
     done = toy.run("submit", f"{option}=~/a  b$c#d'é.tar.gz")
@@ -31,12 +32,14 @@ def test_tilde_is_expanded_without_a_shell(toy: Toy, option: str) -> None:
     assert not (toy.root / "~").exists()
 
 
+@pytest.mark.system
 def test_an_export_path_expands_tilde(toy: Toy) -> None:
     toy.run("grade", "--runs", "1", "--export", "csv:~/points.csv")
     assert (toy.root.parent / "home/points.csv").exists()
     assert "that is a folder" in toy.run("grade", "--export", "csv:~").stderr
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("path", "said"),
     [("~nobody-here/x", "there is no user 'nobody-here'"), ("results/", "results/ is a folder")],
@@ -48,6 +51,7 @@ def test_an_invalid_path_is_reported_and_creates_nothing(toy: Toy, path: str, sa
     assert set(toy.root.iterdir()) == before
 
 
+@pytest.mark.system
 def test_a_name_may_begin_with_a_tilde(toy: Toy) -> None:
     assert toy.run("submit", "--out", "./~x.tar.gz").returncode == 0
     assert (toy.root / "~x.tar.gz").exists()
@@ -70,6 +74,7 @@ def test_every_path_option_expands_tilde() -> None:
 # -- where results go -------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_a_result_never_overwrites_a_work_file(toy: Toy) -> None:
     work, notes = toy.root / "labs/lab9_toy/keeper.py", toy.root / "notes.txt"
     before = work.read_text()
@@ -83,6 +88,7 @@ def test_a_result_never_overwrites_a_work_file(toy: Toy) -> None:
     assert (work.read_text(), notes.read_text()) == (before, "mine")
 
 
+@pytest.mark.system
 def test_a_result_overwrites_an_earlier_result(toy: Toy) -> None:
     exports = [f"--export={kind}:{toy.root / kind}" for kind in WRITERS]
     for _ in range(2):
@@ -90,6 +96,7 @@ def test_a_result_overwrites_an_earlier_result(toy: Toy) -> None:
         assert toy.run("submit", "--out", "a.tar.gz").returncode == 0
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("kind", ["text", "shiviz", "perfetto", "jsonl"])
 def test_a_trace_overwrites_only_an_earlier_trace(toy: Toy, kind: str) -> None:
     run = toy.root / "recorded.jsonl"

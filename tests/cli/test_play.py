@@ -17,6 +17,8 @@ import pytest
 from distlab.grade.solution import load_definition, root, tutorial_and_lab_names
 from distlab.grader.failures.counterexample import load
 
+pytestmark = pytest.mark.system
+
 ACTIONS = ["#nodes .moves button", "#messages button", "#timers button", "#faults button"]
 ACTIONS += ["#call button", "#step", "#step", "#step", "#back", "#heal:enabled"]
 ACTIONS += ["#members button"]
@@ -72,13 +74,12 @@ def settled(page, selector="none", share=0):
     return page.evaluate(script, [selector, share])
 
 
-@pytest.mark.nightly
 @pytest.mark.timeout(3600)
-def test_a_run_of_random_actions_is_legible_and_replays_to_the_same_digest(play, share, tmp_path):
+def test_a_run_of_random_actions_is_legible_and_replays_to_the_same_digest(play, tmp_path):
     labs = map(load_definition, tutorial_and_lab_names())
     parts = [(lab.name, part.code) for lab in labs for part in lab.parts if part.cluster]
     with play("--part", "0a") as page:
-        for lab, part in share(parts, 17):
+        for lab, part in parts:
             link = zlib.compress(json.dumps({"subject": {"lab": lab, "part": part}}).encode())
             page.goto(urljoin(page.url, f"?{lab}{part}#{base64.b64encode(link).decode()}"))
             settled(page)

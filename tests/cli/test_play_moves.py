@@ -108,12 +108,13 @@ def test_a_part_without_a_model_offers_the_faults_and_calls_of_its_grader():
     assert "RunTasks" in {call.operation for call in page.view["examples"]}
 
 
+@pytest.mark.system
 @pytest.mark.timeout(1800)
-def test_random_moves_never_break_a_promise_of_our_solution(share):
+def test_random_moves_never_break_a_promise_of_our_solution():
     labs = map(load_definition, tutorial_and_lab_names())
     parts = [(lab.name, part.code) for lab in labs for part in lab.parts if part.cluster]
     # Lab 12 keeps the classes of earlier labs, so it must be loaded after their solutions were last replaced.
-    program = f"import tests.cli.test_play_moves as moves; moves.make_random_moves({share(parts)})"
+    program = f"import tests.cli.test_play_moves as moves; moves.make_random_moves({parts})"
     subprocess.run([sys.executable, "-c", program], cwd=root(), check=True)
 
 

@@ -17,6 +17,8 @@ from distlab.grade.project.commands import without_make
 from tests.cli.test_play import settled
 from tests.command_line import COMMAND
 
+pytestmark = pytest.mark.system
+
 NODES = """
 from distlab.core import Message, Node, Ok, Operation
 from distlab.testing import check_protocol
@@ -165,7 +167,6 @@ def test_a_request_cannot_choose_the_code():
     assert not Path("ran").exists()
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("options", "message"),
     [

@@ -123,7 +123,7 @@ def two_of_five(user):
     user.press("Restart", *three)
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("lab", "scene", "bug", "advice", "code"),
     [
@@ -163,6 +163,7 @@ def test_the_calls_of_the_first_playground_still_work():
     assert workbench.steer("advance", 2_000_000).calls == [("write x=1", "done")]
 
 
+@pytest.mark.system
 def test_a_field_leads_back_to_its_previous_change():
     with PlayServer(Request(Subject("4", scene="blocked"))) as server:
         user = User(server)

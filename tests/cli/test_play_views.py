@@ -62,6 +62,7 @@ def test_without_arguments_the_scenes_are_listed(capsys):
     assert "Break a Raft cluster" in capsys.readouterr().out
 
 
+@pytest.mark.system
 def test_a_port_in_use_is_explained(capsys):
     with socket.create_server(("127.0.0.1", 0)) as taken:
         assert run(["play", "--part", "0a", "--port", str(taken.getsockname()[1])]) != 0

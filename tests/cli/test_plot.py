@@ -68,6 +68,7 @@ def test_a_stored_failure_keeps_its_plot_and_an_old_one_has_none():
     assert msgspec.json.decode('{"reason": "", "found": ""}', type=Break).plot is None
 
 
+@pytest.mark.system
 def test_plot_draws_skips_or_blames_each_part(tmp_path):
     own, reference = tmp_path / "labs/lab8_tail", root() / "solutions/lab8_tail/reference"
     own.mkdir(parents=True)
@@ -87,7 +88,6 @@ def test_plot_draws_skips_or_blames_each_part(tmp_path):
     )
 
 
-@pytest.mark.protects
 def test_plot_refuses_bad_arguments_and_keeps_other_files(tmp_path, capsys):
     (tmp_path / "load.svg").write_text("my drawing")
     for arguments, message in (

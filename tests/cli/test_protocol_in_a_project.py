@@ -169,6 +169,7 @@ def test_pytests_other_outcomes_end_the_test(end):
         counters(always=lambda nodes: end("enough"))
 
 
+@pytest.mark.system
 def test_a_timeout_of_pytest_is_not_blamed_on_the_check():
     slow = "__import__('signal').raise_signal(14); assert run"
     Path("test_it.py").write_text(BLOCKS[0].replace("assert run", slow))
@@ -237,6 +238,7 @@ def clone(tmp_path, monkeypatch):
     return clone
 
 
+@pytest.mark.system
 def test_a_run_stays_in_its_project_and_replays_after_unittest(clone):
     moving = UNITTEST.replace(" search()", " __import__('os').chdir('..'); search()")
     Path("test_it.py").write_text(BLOCKS[0] + moving)
@@ -246,13 +248,14 @@ def test_a_run_stays_in_its_project_and_replays_after_unittest(clone):
     assert not (clone / ".distlab").exists()
 
 
-@pytest.mark.protects
+@pytest.mark.system
 def test_a_run_that_an_earlier_release_saved_in_the_clone_replays(clone):
     Path("test_it.py").write_text(BLOCKS[0])
     output(*PYTEST, DISTLAB_ROOT=str(clone))
     assert "still broken" in output(*COMMAND, "replay")
 
 
+@pytest.mark.system
 def test_an_inherited_test_replays():
     Path("base.py").write_text(BLOCKS[0] + UNITTEST.replace("(unittest.TestCase)", ""))
     Path("test_it.py").write_text("import base\nclass TestMine(base.Case): pass")
@@ -260,6 +263,7 @@ def test_an_inherited_test_replays():
     assert "still broken" in output(*COMMAND, "replay")
 
 
+@pytest.mark.system
 def test_a_summary_survives_the_serialization_of_its_report():
     """A worker of pytest-xdist sends its reports in this way, and shares no memory."""
     Path("conftest.py").write_text("""
@@ -276,6 +280,7 @@ def pytest_runtest_makereport(item):
     assert output(*PYTEST).count("operations succeeded") == 1
 
 
+@pytest.mark.system
 def test_the_pages_examples_pass_mypy():
     Path("page.py").write_text("\n".join([*BLOCKS, "class Peer(Node): pass"]))
     examples = (ROOT / "docs/examples").glob("test_*.py")

@@ -12,6 +12,8 @@ from tests.cli.test_pytest_plugin import KEEPS_TWICE, outcomes, project, run  # 
 from tests.cli.test_together import write
 from tests.grade.toygrader import reference, tree
 
+pytestmark = pytest.mark.system
+
 IMPORTS = """
 from hypothesis import assume, given, strategies as st
 from distlab.testing import *
@@ -48,7 +50,6 @@ def counterexample(output):
     return re.search(r"make replay ID=(\w+)", output)[1]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("tests", [PROMISES, ASSERTION], ids=["promise", "assertion"])
 def test_a_failure_is_minimized_drawn_and_replayed(tmp_path, tests):
     status, output = run(toy(tmp_path, tests, KEEPS_TWICE), "pytest", FILE)
@@ -75,13 +76,11 @@ def test_the_advice_for_a_test_that_cannot_be_replayed_can_be_pasted(tmp_path):
     assert shlex.split(advice) == ["pytest", f"{FILE}::TestKeeper::test_no_duplicates[a b]"]
 
 
-@pytest.mark.nightly
 def test_pdb_stops_in_the_handler_that_breaks_a_promise(tmp_path):
     _, output = run(toy(tmp_path, PROMISES, KEEPS_TWICE), "pytest", FILE, "--pdb", typed="q\n")
     assert "on_put()\n-> self.send(" in output
 
 
-@pytest.mark.nightly
 def test_pdb_shows_the_nodes_if_no_line_is_to_blame(project):  # noqa: F811
     write(project, "server")
     write(project, "client", extra="Client.finish = lambda self, ticket, outcome: None\n")
@@ -90,7 +89,6 @@ def test_pdb_shows_the_nodes_if_no_line_is_to_blame(project):  # noqa: F811
     assert "(Pdb) 'Server'" in run(project, "pytest", "-k", "test_mine", "--pdb", typed=typed)[1]
 
 
-@pytest.mark.nightly
 def test_a_wrong_assertion_is_minimized_and_pointed_out(tmp_path):
     tests = PROMISES.replace("simulate(", "assert len(simulate(").rstrip() + ".history) < 3\n"
     _, output = run(toy(tmp_path, tests), "pytest", FILE)
@@ -107,7 +105,6 @@ def test_a_test_of_unwritten_code_is_skipped_and_the_run_fails(tmp_path):
     assert outcomes(tmp_path, FILE) == (1, {"test_mine::test_promises": "skipped"})
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("tests", "score"),
     [
@@ -131,7 +128,6 @@ def test_own_adds_up_both_forms_and_ignores_other_files(tmp_path):
     assert "catches 2 of 2" in run(tmp_path, "distlab", "own", "--lab", "9")[1]
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("tests", "reason"),
     [
@@ -156,7 +152,6 @@ def test_class_grading_scores_a_submitted_file_in_the_sandbox(tmp_path, monkeypa
     assert bonus("lab9_toy") == Bonus(10, "catches 2 of 2 bugs of 9A")
 
 
-@pytest.mark.nightly
 def test_the_examples_of_the_manual_pass_on_a_solved_lab(project):  # noqa: F811
     page = (root() / "docs/testing.md").read_text()
     write(project, "client", "server")

@@ -51,7 +51,7 @@ def project(tmp_path):
     return tmp_path
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_pytest_and_grade_agree_on_every_promise(project):
     write(project, "framing", "echo", "client")
     write(project, "server", extra="Server.decide = lambda self, call: Answer(call.id, 0)\n")
@@ -68,6 +68,7 @@ def test_pytest_and_grade_agree_on_every_promise(project):
     assert outcomes(project, "-k", "not together") == (status, expected)
 
 
+@pytest.mark.system
 def test_a_failure_has_the_report_of_grade(tmp_path):
     tree(tmp_path, KEEPS_TWICE)
     _, report = run(tmp_path, "distlab", "grade", "--promise", "TOY-S1", "--seed", "5")
@@ -77,7 +78,7 @@ def test_a_failure_has_the_report_of_grade(tmp_path):
     assert report[report.index("BROKEN") :] in output
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("arguments", "first", "count"),
     [
@@ -100,13 +101,14 @@ def test_collection_selects_promises_without_importing_the_students_files(
     assert not (project / ".distlab").exists()
 
 
+@pytest.mark.system
 def test_a_part_without_files_is_skipped_and_the_run_fails(project):
     for name in ("client", "server"):
         (project / "labs" / LAB / f"{name}.py").unlink()
     assert outcomes(project, "-k", "RPC-S3") == (1, {"0B::RPC-S3": "skipped"})
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_parts_that_fail_together_fail_a_test_that_last_failed_repeats(project):
     write(project, *ALL)
     write(project, "server", extra=BREAKS_UNDER_A_LAYER)
@@ -119,7 +121,7 @@ def test_parts_that_fail_together_fail_a_test_that_last_failed_repeats(project):
     assert " passed" not in output.splitlines()[-1]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("keeper", "line"),
     [
@@ -134,6 +136,7 @@ def test_pdb_stops_in_the_students_handler(tmp_path, keeper, line):
     assert "('from', 'client')" in output
 
 
+@pytest.mark.system
 def test_pdb_shows_the_function_that_fails_a_unit_test(project):
     write(project, "echo")
     write(project, "framing", extra="def seal(body):\n    wrong = body * 2\n    return wrong\n")
@@ -141,7 +144,7 @@ def test_pdb_shows_the_function_that_fails_a_unit_test(project):
     assert "labs/lab0_rpc/framing.py(" in run(project, *arguments, typed="q\n")[1]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("options", [(), ("-s",)])
 def test_a_breakpoint_gives_a_prompt_and_does_not_change_the_verdict(tmp_path, options):
     tree(tmp_path, reference().replace(REPLY, f"breakpoint()\n        {REPLY}"))
@@ -151,6 +154,7 @@ def test_a_breakpoint_gives_a_prompt_and_does_not_change_the_verdict(tmp_path, o
     assert status == 0
 
 
+@pytest.mark.system
 def test_a_breakpoint_stops_in_the_failing_run_and_quit_ends_the_session(tmp_path):
     tree(tmp_path, KEEPS_TWICE.replace(REPLY, f"breakpoint()\n        {REPLY}"))
     status, output = run(tmp_path, "pytest", typed="c\np self.kept\nq\n")
@@ -159,7 +163,7 @@ def test_a_breakpoint_stops_in_the_failing_run_and_quit_ends_the_session(tmp_pat
     assert status == pytest.ExitCode.INTERRUPTED
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("option", ["--solution=best", "--solution=mutant:none", "--prior=best"])
 def test_an_unknown_name_is_a_usage_error(tmp_path, option):
     status, output = run(tree(tmp_path), "pytest", option)
@@ -168,19 +172,21 @@ def test_an_unknown_name_is_a_usage_error(tmp_path, option):
     assert "Traceback" not in output
 
 
+@pytest.mark.system
 def test_plain_pytest_runs_the_labs_with_the_settings_of_an_older_release(tmp_path):
     settings = '[tool.pytest]\nstrict = true\ntestpaths = ["tests"]\nfilterwarnings = ["error"]\n'
     (tree(tmp_path) / "pyproject.toml").write_text(settings)
     assert outcomes(tmp_path) == (0, {"9A::TOY-S1": "passed"})
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_lab_can_be_tested_from_another_directory(tmp_path):
     tree(tmp_path / "course")
     assert outcomes(tmp_path, "course/labs") == (0, {"9A::TOY-S1": "passed"})
     assert outcomes(tmp_path / "course/labs/lab9_toy") == (0, {"9A::TOY-S1": "passed"})
 
 
+@pytest.mark.system
 def test_the_plugin_does_nothing_in_another_project(tmp_path):
     (tmp_path / "labs").mkdir()
     (tmp_path / "conftest.py").write_text(

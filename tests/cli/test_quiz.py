@@ -81,6 +81,7 @@ def quiz(folder, output):
     return msgspec.json.decode((folder / "out/quiz.json").read_bytes(), type=Quiz)
 
 
+@pytest.mark.system
 def test_bad_submissions_are_listed_and_the_others_get_sheets(folder, output, quiz):
     ada, *others = quiz.sheets
     assert ada.questions.steps
@@ -98,6 +99,7 @@ def test_bad_submissions_are_listed_and_the_others_get_sheets(folder, output, qu
     assert "\x1b" not in output
 
 
+@pytest.mark.system
 def test_the_keys_agree_with_runs_that_are_not_observed(folder, quiz, tmp_path, monkeypatch):
     project = shutil.copytree(folder / "in/<i>ada", tmp_path / "labs").parent
     (project / "grading").symlink_to(ROOT / "grading")
@@ -135,6 +137,7 @@ def test_the_keys_agree_with_runs_that_are_not_observed(folder, quiz, tmp_path, 
         file.write_bytes(original)
 
 
+@pytest.mark.system
 def test_a_key_has_the_new_value_of_a_field(quiz):
     questions = quiz.sheets[0].questions
     keys = [" ".join(a) for q in questions.steps + questions.changes for a in q.exhibit.answers]
@@ -143,12 +146,14 @@ def test_a_key_has_the_new_value_of_a_field(quiz):
     assert all(sent == stored for sent, stored in balances)
 
 
+@pytest.mark.system
 def test_no_step_question_has_the_most_common_outcome(quiz):
     for question in quiz.sheets[0].questions.steps:
         reply, *changed_fields = question.exhibit.answers[0]
         assert "refused=True" in reply or not changed_fields
 
 
+@pytest.mark.system
 def test_the_pages_show_each_question_and_answer_in_its_place(quiz):
     pages = {name: unescape(page.decode()) for name, page in files_of(quiz).items()}
     main, spare = quiz.sheets[0].questions.changes
@@ -175,25 +180,27 @@ def failed_sheets(*students):
     return prepare(submissions, [(lab, lab.part("B"))], seeds, DeadWorkers())
 
 
+@pytest.mark.system
 def test_students_with_the_same_files_get_different_seeds(quiz):
     assert "one for each student" in quiz.sheets[0].seeds
     assert len({sheet.questions.problem for sheet in failed_sheets("ada", "bob")}) == 2
 
 
-@pytest.mark.protects
+@pytest.mark.system
 def test_a_failed_attempt_does_not_replace_a_sheet(quiz):
     for sheet in failed_sheets("<i>ada", "zoe"):
         quiz.add(sheet)
     assert [sheet.student for sheet in quiz.sheets if sheet.has_failed] == ["zoe"]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_run_for_one_student_repeats_the_questions_and_keeps_the_others(folder, output):
     before = (folder / "out/quiz.json").read_text()
     assert for_class(folder, "--student=<i>ada")[0] == 0
     assert (folder / "out/quiz.json").read_text() == before
 
 
+@pytest.mark.system
 def test_text_from_a_submission_stays_text(folder, output, browser):
     page, shown = browser.new_page(), {}
     for name in ("sheets", "spares", "keys"):
@@ -207,6 +214,7 @@ def test_text_from_a_submission_stays_text(folder, output, browser):
     assert not re.search(r'telling comment|"""|RPC-', shown["sheets"] + shown["spares"])
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("paper", ["A4", "Letter"])
 @pytest.mark.parametrize("rows", [ROWS, LONG_ROWS])
 def test_the_largest_sheets_print_on_one_page_each(quiz, browser, paper, rows):
@@ -222,7 +230,7 @@ def test_the_largest_sheets_print_on_one_page_each(quiz, browser, paper, rows):
     page.close()
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_students_practice_on_their_own_code_which_stays_unchanged(folder):
     files = {file: file.read_bytes() for file in folder.glob("labs/*/*.py")}
 
@@ -236,6 +244,7 @@ def test_students_practice_on_their_own_code_which_stays_unchanged(folder):
     assert files == {file: file.read_bytes() for file in files}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("words", "advice"),
     [
@@ -283,6 +292,7 @@ def test_observing_a_long_step_with_generators_does_not_change_the_run():
     assert {step.is_complete for step in steps} == {True, False}
 
 
+@pytest.mark.system
 def test_a_question_on_which_our_solutions_differ_beats_a_harder_one(quiz):
     question = quiz.sheets[0].questions.steps[0]
     assert question.divergence is Divergence.NONE
@@ -291,7 +301,6 @@ def test_a_question_on_which_our_solutions_differ_beats_a_harder_one(quiz):
     assert _best([question, telling], []) == [telling]
 
 
-@pytest.mark.nightly
 def test_a_key_omits_a_counter_of_disk_records():
     lab = load_lab("2")
     program = Program(lab, lab.part("D3"), is_sandboxed=False)

@@ -24,7 +24,7 @@ from tests.cli.redis_store import GROUPS, HOST, MACHINES, Load, Store
 MB = 1 << 20
 MEMTABLE_LIMIT = 1 * MB
 FILL_STEP = 4 * MEMTABLE_LIMIT
-pytestmark = pytest.mark.timeout(5 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(5 * PATIENCE)]
 needs_tools = pytest.mark.skipif(not shutil.which("redis-cli"), reason="needs redis-tools")
 
 
@@ -270,7 +270,6 @@ def size_of(folder):
         return size_of(folder)
 
 
-@pytest.mark.nightly
 def test_a_machine_that_missed_released_entries_copies_tables_and_data_survives_a_restart(
     store, filled
 ):

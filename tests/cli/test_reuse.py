@@ -52,6 +52,7 @@ def entries(toy):
     return list(toy.root.glob(".distlab/cache/*.result"))
 
 
+@pytest.mark.system
 def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     for top in ("labs", "grading"):
         shutil.copytree(root() / top / LAB, tmp_path / top / LAB)
@@ -73,6 +74,7 @@ def test_an_edit_regrades_exactly_the_parts_that_use_the_file(tmp_path):
     assert graded(toy)[:3] == ["B", "C", "D"], "server.py no longer counts as substituted"
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("code", "file"),
     [
@@ -93,6 +95,7 @@ def test_a_file_that_would_now_be_found_is_an_input(tmp_path, code, file):
     assert quick(toy) == ([] if "glob" in code else ["A"])
 
 
+@pytest.mark.system
 def test_an_edit_that_keeps_size_and_time_is_graded(tmp_path):
     toy = planted(tmp_path, reference() + "pass \n")
     file = toy.root / TOY / "keeper.py"
@@ -103,6 +106,7 @@ def test_an_edit_that_keeps_size_and_time_is_graded(tmp_path):
     assert toy.run("grade").returncode == 1
 
 
+@pytest.mark.system
 def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     toy = planted(tmp_path)
     toy.environment["PYTHONPATH"] = str(tmp_path / "site")
@@ -116,6 +120,7 @@ def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
     assert (quick(toy), quick(toy)) == (["A"], [])
 
 
+@pytest.mark.system
 def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
     toy = planted(tmp_path, FORGETFUL)
     first, second = (toy.run("grade", "--lab", "9") for _ in range(2))
@@ -129,7 +134,7 @@ def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
         assert file.exists()
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "code",
     [
@@ -154,6 +159,7 @@ def test_an_error_of_distlab_is_not_repeatable():
     assert not result_cache.is_repeatable(replace(result, fault="KeyError"), [])
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("file", [f"{TOY}/keeper.py", "grading/lab9_toy/storing/judges.py"])
 def test_nothing_is_stored_if_a_file_was_written_during_the_grading(tmp_path, file):
     toy = planted(tmp_path)
@@ -170,6 +176,7 @@ def cluster(solution, scenario):
     assert not entries(toy)
 
 
+@pytest.mark.system
 def test_warnings_follow_the_code(tmp_path):
     toy = planted(tmp_path, reference() + "def unused():\n    from labs.lab9_toy import late\n")
     append(toy.root / TOY / "late.py")
@@ -181,6 +188,7 @@ def test_warnings_follow_the_code(tmp_path):
         assert "cannot import" in shown
 
 
+@pytest.mark.system
 def test_a_damaged_foreign_or_unwritable_cache_is_ignored(tmp_path):
     toy = planted(tmp_path)
     quick(toy)
@@ -197,6 +205,7 @@ def test_a_damaged_foreign_or_unwritable_cache_is_ignored(tmp_path):
     assert (quick(toy), quick(toy)) == (["A"], ["A"])
 
 
+@pytest.mark.system
 @pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 def test_a_forged_entry_earns_nothing_in_class(tmp_path):
     toy = planted(tmp_path, FORGETFUL)
@@ -223,6 +232,7 @@ def test_a_forged_entry_earns_nothing_in_class(tmp_path):
             assert test["score"] == 0
 
 
+@pytest.mark.system
 def test_a_file_that_the_grader_reads_outside_the_course_is_an_input(tmp_path):
     toy = planted(tmp_path)
     append(toy.root / "values.csv")

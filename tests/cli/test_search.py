@@ -33,7 +33,7 @@ def words(done):
     return " ".join((done.stdout + done.stderr).split())
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("bug", "expected"),
     [
@@ -64,19 +64,21 @@ def test_a_bug_that_keeps_full_points_is_found(tmp_path, bug, expected):
         assert "still broken" in words(replayed).lower()
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_without_a_finding_the_runs_are_counted(tmp_path):
     done = planted(tmp_path).run("grade", "--search", "4s")
     assert done.returncode == 0
     assert re.search(r"found no failure in [1-9][\d,]* runs", words(done))
 
 
+@pytest.mark.system
 def test_a_part_without_full_points_is_not_searched(tmp_path):
     done = planted(tmp_path, FORGETFUL).run("grade", "--search", "1h")
     assert done.returncode == 1
     assert "Nothing to search" in done.stdout
 
 
+@pytest.mark.system
 def test_ctrl_c_ends_the_search_and_its_processes(tmp_path):
     toy = planted(tmp_path)
     with subprocess.Popen(

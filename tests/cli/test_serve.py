@@ -14,6 +14,8 @@ from tests.command_line import COMMAND
 from tests.live.helpers import processes
 from tests.live.json_client import PAGE, call, connected
 
+pytestmark = pytest.mark.system
+
 TEXT = PAGE.read_text()
 FILES = dict(re.findall(r'```python title="(.+?)"\n(.*?)```', TEXT, re.DOTALL))
 GUESTS = FILES["guests.py"]
@@ -53,7 +55,6 @@ def python(*arguments):
     return subprocess.check_output([sys.executable, *arguments], text=True)
 
 
-@pytest.mark.protects
 def test_the_pages_example_survives_a_kill_and_a_restart(tmp_path):
     for name, source in FILES.items():
         (tmp_path / name).write_text(source)

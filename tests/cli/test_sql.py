@@ -23,6 +23,8 @@ from tests.command_line import COMMAND, output_of
 from tests.live.json_client import run_documented_request
 from tests.live.listing import below, listing
 
+pytestmark = pytest.mark.system
+
 PAGE = (ROOT / "docs/labs/lab4-sql.md").read_text()
 BOTH = pytest.mark.parametrize("name", ["db1", "db2"])
 INSERT = "INSERT INTO account VALUES (1)"

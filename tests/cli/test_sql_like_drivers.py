@@ -135,9 +135,8 @@ def places(tmp_path_factory):
         yield project, plain
 
 
-@pytest.mark.parametrize(
-    "seed", [0, *(pytest.param(n, marks=pytest.mark.nightly) for n in range(1, 20))]
-)
+@pytest.mark.system
+@pytest.mark.parametrize("seed", range(20))
 @pytest.mark.parametrize(("name", "has_psycopg"), [("db1", True), ("db2", True), ("db2", False)])
 def test_a_program_does_what_it_does_on_the_plain_driver(places, name, has_psycopg, seed):
     project, plain = places

@@ -13,8 +13,9 @@ import pytest
 from tests.cli.kept_log import PATIENCE, until
 from tests.cli.kept_sql import Databases, Server, directly, prepared
 
+pytestmark = pytest.mark.system
+
 PROGRAM = Path(__file__).with_name("sql_stopping_client.py")
-NIGHTLY = pytest.mark.nightly
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +30,7 @@ def two_databases(folder, server, timeouts="", solution="reference"):
     return project
 
 
-@pytest.fixture(scope="module", params=["reference", pytest.param("alternative", marks=NIGHTLY)])
+@pytest.fixture(scope="module", params=["reference", "alternative"])
 def cluster(tmp_path_factory, server, request):
     timeouts = "commit_timeout = 12\nlock_timeout = 1"
     with two_databases(
@@ -73,9 +74,9 @@ def test_a_killed_client_commits_in_both_databases_or_in_none(cluster, point):
 @pytest.mark.parametrize(
     "point",
     [
-        pytest.param("before", marks=NIGHTLY),
+        "before",
         "between",
-        pytest.param("unreported", marks=NIGHTLY),
+        "unreported",
         "after",
     ],
 )
@@ -100,7 +101,6 @@ def test_a_prepare_after_the_abort_is_rolled_back(cluster):
         assert settled_rows(cluster, client) == [0, 0]
 
 
-@NIGHTLY
 def test_the_lock_timeout_holds_for_a_paused_client(cluster):
     waiting = "SELECT 1 FROM pg_locks WHERE NOT granted"
     with psycopg.connect(cluster.places["db2"]) as holder:
@@ -112,7 +112,6 @@ def test_the_lock_timeout_holds_for_a_paused_client(cluster):
             assert "too long for a lock" in resumed(client)
 
 
-@NIGHTLY
 def test_the_idle_timeout_holds_for_a_paused_client_even_without_its_participant(tmp_path, server):
     project = two_databases(tmp_path, server, "idle_timeout = 2")
     # In db1, the server's own timeout is too long, and in db2, the participant forgets the client.
@@ -127,7 +126,6 @@ def test_the_idle_timeout_holds_for_a_paused_client_even_without_its_participant
         assert resumed(client).startswith("Aborted")
 
 
-@NIGHTLY
 def test_a_prepare_after_the_log_was_replaced_is_rolled_back(tmp_path, server):
     project = two_databases(tmp_path, server)
     with contextlib.ExitStack() as stack:

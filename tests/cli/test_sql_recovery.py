@@ -12,6 +12,8 @@ from tests.cli.kept_sql import PASSWORD, Databases, Server, directly, everywhere
 from tests.command_line import COMMAND, output_of
 from tests.half_finished import project_with
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture(scope="module")
 def server():
@@ -124,7 +126,7 @@ def test_a_restart_a_long_pause_or_too_much_data_aborts_the_transaction(tmp_path
             everywhere(connection, "CREATE TABLE t AS SELECT zeroblob(4e7) FROM (VALUES (1), (2))")
 
 
-@pytest.mark.parametrize("is_graded", [False, pytest.param(True, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("is_graded", [False, True])
 def test_a_coordinator_that_has_not_passed_needs_confirmation(tmp_path, server, is_graded):
     project = Databases(project_with(tmp_path, ["4A"]), server.new_database(), "own")
     if is_graded:

@@ -16,6 +16,8 @@ from distlab.sql.session import Backend, History
 from tests.cli.kept_log import until
 from tests.cli.kept_sql import PASSWORD, Databases, Server, directly
 
+pytestmark = pytest.mark.system
+
 ROUTES = pytest.mark.parametrize("has_psycopg", [True, False])
 ALL_ROUTES = pytest.mark.parametrize(
     ("name", "has_psycopg"), [("db1", True), ("db2", True), ("db2", False)]

@@ -9,7 +9,7 @@ import pytest
 from tests.cli.kept_log import PATIENCE, until
 from tests.cli.kept_systems import Scheduler, Znodes, system_in
 
-pytestmark = pytest.mark.timeout(3 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(3 * PATIENCE)]
 LONGER_THAN_A_LEASE = 7
 
 
@@ -31,7 +31,6 @@ def test_a_task_survives_a_stalled_manager_and_a_frozen_cluster(tmp_path, soluti
         assert system.result(job) == "COMPLETED"
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_a_session_survives_a_frozen_ensemble(tmp_path, solution):
     with system_in(Znodes, tmp_path, solution) as system:

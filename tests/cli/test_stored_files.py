@@ -48,6 +48,7 @@ def project(tmp_path, monkeypatch):
     return tmp_path
 
 
+@pytest.mark.system
 @every_commit
 def test_a_trace_a_report_and_a_counterexample_open(project, commit, capsys):
     unpack(commit, "student/", project)
@@ -60,6 +61,7 @@ def test_a_trace_a_report_and_a_counterexample_open(project, commit, capsys):
     assert "still broken: af848c breaks OP-S1, as before." in capsys.readouterr().out
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("release", "digest", "ending"),
     [
@@ -77,6 +79,7 @@ def test_a_reworded_message_is_not_another_failure(project, release, digest, end
     assert ReplayVerdict(saved, answer).words("run", "")[2] == f"run breaks {ending}"
 
 
+@pytest.mark.system
 @every_commit
 def test_a_submission_opens(project, commit):
     found = submissions.read(unpack(commit, "", project / "stored") / "submission.tar.gz")
@@ -104,6 +107,7 @@ def test_a_course_file_opens(commit):
     ]
 
 
+@pytest.mark.system
 @needs_sandbox
 @pytest.mark.parametrize(
     ("commit", "points"),
@@ -123,13 +127,14 @@ def test_class_results_open_and_get_another_student(project, commit, points):
     assert after["labs"][0]["parts"][0]["promises"] == before["labs"][0]["parts"][0]["promises"]
 
 
+@pytest.mark.system
 @needs_sandbox
 @pytest.mark.parametrize(
     ("commit", "late"),
     [
         ("abee0590", {"ada": "11.25"}),
-        pytest.param("18049dd1", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
-        pytest.param("c48411b7", {"ada": "11.25", "cyd": "12"}, marks=pytest.mark.nightly),
+        ("18049dd1", {"ada": "11.25", "cyd": "12"}),
+        ("c48411b7", {"ada": "11.25", "cyd": "12"}),
         ("000ae998", {"ada": "11.25", "cyd": "12"}),
         ("1356c527", {"ada": "11.25", "cyd": "12"}),
     ],
@@ -152,6 +157,7 @@ def test_a_class_keeps_its_stored_seed_and_penalties(project, commit, late):
     assert {row["seed"] for row in rows} == {"7"}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("name", "promise", "options"),
     [("513a6a", "DP-S1", ["--solution", "own"]), ("d53edf", "RF-S4", [])],
@@ -168,6 +174,7 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
     assert f"still broken: {name} breaks {promise}" in capsys.readouterr().out
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("commit", "name", "promise"),
     [
@@ -194,6 +201,7 @@ def test_a_counterexample_of_a_mutant_fails_as_before(project, commit, name, pro
     assert f"still broken: {name} breaks {promise}, as before" in capsys.readouterr().out
 
 
+@pytest.mark.system
 @since_settings
 def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project, commit):
     file = unpack(commit, "quiz/", project / "quiz") / "quiz.json"
@@ -204,12 +212,14 @@ def test_a_quiz_keeps_its_questions_when_a_sheet_is_added(project, commit):
     assert kept.questions.steps[0].exhibit.handler == "Server.on_call"
 
 
+@pytest.mark.system
 @since_settings
 def test_a_history_of_maelstrom_can_be_checked_again(project, commit):
     history = unpack(commit, "maelstrom/", project / "store") / "history.jsonl"
     assert run(["check", str(history), "--model", "cas"]) == PASSED
 
 
+@pytest.mark.system
 @since_play
 def test_a_link_of_play_shows_the_same_run(project, commit):
     link = files_of(commit, "play/")["link.txt"].decode().strip().partition("=")[2]
@@ -221,6 +231,7 @@ def test_a_link_of_play_shows_the_same_run(project, commit):
     assert "RPC-S3" in [row["code"] for row in shown["promises"] if row["status"] == "broken"]
 
 
+@pytest.mark.system
 @since_play
 def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, commit, capsys):
     unpack(commit, "play/", project)
@@ -233,6 +244,7 @@ def test_a_run_and_a_test_that_play_saved_still_judge_a_program(project, commit,
     assert "1 passed" in pytest_in(project, "labs/lab0_rpc/test_played.py").stdout
 
 
+@pytest.mark.system
 @since_play
 def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, commit, capsys):
     unpack(commit, "protocol/", project)
@@ -241,6 +253,7 @@ def test_a_run_of_check_protocol_is_replayed_and_tried_first(project, commit, ca
     assert "saved as 75e2eb" in " ".join(pytest_in(project, "test_counter.py").stdout.split())
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("commit", COMMITS[6:])
 def test_a_run_of_a_hosted_program_fails_as_before(project, commit, capsys):
     unpack(commit, "hosted/", project)
@@ -248,6 +261,7 @@ def test_a_run_of_a_hosted_program_fails_as_before(project, commit, capsys):
     assert "still broken: 131ead breaks counts_once, as before" in capsys.readouterr().out
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("commit", COMMITS[7:])
 def test_a_run_of_a_threaded_script_loses_the_same_update(project, commit, capsys):
     """A thread stalls between the read and the store of ``visits += 1``, so both visitors get the number 1."""
@@ -259,6 +273,7 @@ def test_a_run_of_a_threaded_script_loses_the_same_update(project, commit, capsy
     assert r"the visitors got ['1\n', '1\n']" in shown
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("stage", "name"), [("walk", "ed0c4e"), ("attack", "20cfe5")])
 def test_a_walk_and_an_attack_of_check_protocol_still_fail(project, stage, name, capsys):
     unpack("c48411b7", f"{stage}/", project)
@@ -266,6 +281,7 @@ def test_a_walk_and_an_attack_of_check_protocol_still_fail(project, stage, name,
     assert f"still broken: {name}" in capsys.readouterr().out
 
 
+@pytest.mark.system
 @since_play
 def test_a_file_of_hosts_opens(project, commit):
     file = unpack(commit, "", project / "stored") / "hosts.toml"

@@ -41,6 +41,7 @@ def test_an_inventory_accepts_its_disk_and_notices_each_removed_file(
             assert inventory.faults() == missing
 
 
+@pytest.mark.system
 def test_a_cluster_does_not_start_without_a_file_of_its_stored_inventory(tmp_path, commit):
     """Without its result, a finished task would run again."""
     (unpack_spool(commit, "spool/", tmp_path) / "2/0.result").unlink()

@@ -39,6 +39,7 @@ def running_totals(old, new, has_sessions):
         yield [city, times[0] if has_sessions else minute * 60, totals[city], list(runs)]
 
 
+@pytest.mark.system
 @since_jobs
 @pytest.mark.parametrize(("form", "parallelism"), [("csv", 2), ("jsonl", 1)])
 def test_a_streaming_job_continues_with_its_windows_and_state(tmp_path, commit, form, parallelism):
@@ -89,6 +90,7 @@ def length_of(log, partition):
     return max((one["end"] for one in replicas if one["partition"] == partition), default=0)
 
 
+@pytest.mark.system
 @since_sbatch_and_joins
 def test_a_join_continues_from_its_offsets_and_writes_each_pair_once(tmp_path, commit):
     """The job marks each record with ``RUN``, so a message that is read again changes the results."""
@@ -117,6 +119,7 @@ def test_a_join_continues_from_its_offsets_and_writes_each_pair_once(tmp_path, c
     assert "continued from checkpoint" in shown
 
 
+@pytest.mark.system
 @since_jobs
 def test_a_spool_keeps_its_results_and_runs_only_the_unfinished_tasks(tmp_path, commit):
     """Each task of job 2 appends its number to ``ran``, and prints ``$CITY`` and the number's square."""
@@ -136,6 +139,7 @@ def test_a_spool_keeps_its_results_and_runs_only_the_unfinished_tasks(tmp_path, 
     assert [log.read_text("utf-8") for log in logs] == [f"Zürich {n * n}\n" for n in range(5)]
 
 
+@pytest.mark.system
 @since_sbatch_and_joins
 def test_a_waiting_script_runs_only_after_its_dependency(tmp_path, commit):
     """Job 2 prints ``$CITY``, its argument and the output of job 1. Job 3 would run if job 1 failed."""
@@ -154,6 +158,7 @@ def test_a_waiting_script_runs_only_after_its_dependency(tmp_path, commit):
     assert reports == {"report-2.out": f"Zürich two words {squares}\n"}
 
 
+@pytest.mark.system
 @since_jobs
 def test_a_transaction_in_doubt_commits_in_both_databases(tmp_path, commit):
     query = "SELECT name, balance FROM accounts"

@@ -31,10 +31,8 @@ def test_without_a_cluster(tmp_path, name):
     assert not results.late
 
 
-@pytest.mark.parametrize(
-    "name",
-    [name if name == "q7" else pytest.param(name, marks=pytest.mark.nightly) for name in INPUTS],
-)
+@pytest.mark.system
+@pytest.mark.parametrize("name", INPUTS)
 def test_with_crashes(tmp_path, name):
     Project(tmp_path)
     write_inputs(tmp_path, 60_000)

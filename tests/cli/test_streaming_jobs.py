@@ -18,6 +18,8 @@ from tests.command_line import COMMAND, output_of
 from tests.half_finished import project_with
 from tests.live.listing import below, listing
 
+pytestmark = pytest.mark.system
+
 PAGE = (root() / "docs/labs/lab5-jobs.md").read_text()
 RUN = ("live", "--lab=5", "--job=job.py", "--input=in", "--out=out", "--parallelism=1")
 KEYED = 'read_jsonl(time="t", unit="s").key_by(lambda e: e["k"])'
@@ -62,7 +64,7 @@ def test_the_examples_give_the_output_on_the_page(project, number):
         assert json.loads((project / "visits/late.jsonl").read_text())["record"]["page"] == "/cart"
 
 
-@pytest.mark.parametrize("count", [70_000, pytest.param(1_000_000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("count", [70_000, 1_000_000])
 def test_kills_of_tasks_and_of_everything_do_not_change_the_answer(project, count):
     shutil.copy(JOBS / "job_distlab.py", project / "job.py")
     expected = write_events(project / "in", count)
@@ -142,7 +144,6 @@ MISTAKES = {
 }
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("advice", MISTAKES)
 def test_a_mistake_in_a_job_is_explained(project, advice):
     job, code = MISTAKES[advice]

@@ -52,7 +52,8 @@ def following(project):
     until(lambda: all(row.state[0] == "Z" for row in listing() if row.pid in children))
 
 
-@pytest.mark.parametrize("count", [8000, pytest.param(100_000, marks=pytest.mark.nightly)])
+@pytest.mark.system
+@pytest.mark.parametrize("count", [8000, 100_000])
 def test_sums_arrive_once_while_a_broker_a_task_and_the_job_are_killed(log, tmp_path, count):
     random, expected, lines = Random(1), Counter(), []
     for second in range(count):

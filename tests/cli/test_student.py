@@ -85,6 +85,7 @@ def named_on(pages: dict[str, bytes]) -> dict[str, str]:
     return found
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("through", [0, 5])
 def test_every_documented_command_is_valid(
     through: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -141,6 +142,7 @@ def behind(command: str) -> Iterator[str]:
     yield from (line for line in command.splitlines() if line.startswith(".venv/bin/distlab"))
 
 
+@pytest.mark.system
 def test_help_lists_exactly_the_available_commands(student: Student) -> None:
     first, *listed = student.types("make help").splitlines()
     assert first.startswith("make COMMAND")
@@ -151,6 +153,7 @@ def test_help_lists_exactly_the_available_commands(student: Student) -> None:
         student.types(f"make -n {name}")
 
 
+@pytest.mark.system
 def test_make_grade_welcomes_a_student_and_then_suggests_the_next_part(student: Student) -> None:
     said = " ".join(student.types("PYTHONIOENCODING=ascii make grade", code=2).split())
     assert "begin make grade LAB=tutorial" in said
@@ -166,7 +169,7 @@ def test_make_grade_welcomes_a_student_and_then_suggests_the_next_part(student: 
         file.write_text(text)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_student_can_find_and_fix_a_mistake_with_the_documented_commands(
     student: Student,
 ) -> None:
@@ -186,6 +189,7 @@ def test_a_student_can_find_and_fix_a_mistake_with_the_documented_commands(
     file.write_text(skeleton)
 
 
+@pytest.mark.system
 def test_a_student_test_is_scored(student: Student) -> None:
     (own_test,) = (b for b in student.reads("docs/labs/own-tests.md", "python") if "SCHEDULES" in b)
     call = 'Scenario((Call(10 * MS, "asker", "Ask", {"text": "hello"}),))'
@@ -194,10 +198,12 @@ def test_a_student_test_is_scored(student: Student) -> None:
     assert "Part A: your own test catches" in student.types("make own LAB=0")
 
 
+@pytest.mark.system
 def test_real_processes_run_the_reference(student: Student) -> None:
     assert "passed after" in student.types("make live LAB=0 SOLUTION=reference")
 
 
+@pytest.mark.system
 def test_documented_output_of_other_commands_is_accurate(student: Student) -> None:
     folder = student.folder
     (folder / "lock.py").write_text(student.reads("docs/concepts/explorer.md", "python")[0])
@@ -218,6 +224,7 @@ def test_a_release_includes_the_editor_settings(student: Student) -> None:
         assert (student.folder / name).read_bytes() == (PROJECT / name).read_bytes()
 
 
+@pytest.mark.system
 def test_the_pages_are_served(student: Student) -> None:
     with socket.socket() as probe:
         probe.bind(("127.0.0.1", 0))
@@ -238,6 +245,7 @@ def test_the_pages_are_served(student: Student) -> None:
         serving.wait()
 
 
+@pytest.mark.system
 def test_the_remaining_commands_run(student: Student) -> None:
     assert "Nothing was graded" in student.types("make warmup LAB=0")
     assert "0 to fix" in student.types("make doctor")

@@ -2,9 +2,13 @@
 
 import tarfile
 
+import pytest
+
 from distlab.course.classroom.submissions import read
 from tests.cli.test_commands import Toy
 from tests.cli.test_paths import toy
+
+pytestmark = pytest.mark.system
 
 __all__ = ["toy"]
 

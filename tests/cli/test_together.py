@@ -8,6 +8,8 @@ import pytest
 from distlab.grade.solution import load_definition, root
 from tests.command_line import run_distlab
 
+pytestmark = pytest.mark.system
+
 LAB = "lab0_rpc"
 
 
@@ -44,7 +46,6 @@ Server.on_start = on_start
 """
 
 
-@pytest.mark.nightly
 def test_a_lab_whose_parts_work_together_is_done(project):
     write(project, *ALL)
     code, shown = distlab(project, "grade", "--lab", "0")
@@ -90,7 +91,6 @@ def edit(project: Path, module: str, addition: str) -> None:
         file.write(addition)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", [(), ("--sandbox",)])
 def test_a_helper_in_a_replaced_file_costs_no_points(project, isolation):
     write(project, "framing", "echo", extra="from .client import DEBUG\nassert not DEBUG\n")
@@ -99,7 +99,6 @@ def test_a_helper_in_a_replaced_file_costs_no_points(project, isolation):
     assert code == 0, shown
 
 
-@pytest.mark.nightly
 def test_a_changed_helper_is_graded_again(project):
     write(project, "framing", "echo", extra="from .client import DEBUG\n")
     arguments = "grade", "--part", "0a", "--promise", FIRST
@@ -108,7 +107,6 @@ def test_a_changed_helper_is_graded_again(project):
     assert run_distlab(project, *arguments, DISTLAB_FRESH="0").returncode == 0
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("is_in_own_server", [True, False])
 def test_a_failure_that_our_file_causes_names_that_file(project, is_in_own_server):
     write(project, *ALL)

@@ -22,6 +22,7 @@ from grading.lab5_streaming.own_job.topics.reader import PartitionLines
 from grading.lab5_streaming.own_job.topics.writer import TopicWriter
 
 pytestmark = [
+    pytest.mark.system,
     pytest.mark.skipif(shutil.which("kcat") is None, reason="there is no kcat here"),
     pytest.mark.timeout(3 * PATIENCE),
 ]

@@ -88,6 +88,7 @@ def test_a_conflict_leaves_the_file_unchanged_and_shows_the_change(tmp_path):
     assert "+LIMIT = 20" in (tmp_path / f".distlab/update/{PATH}.1.diff").read_text()
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("has_git", [True, False])
 def test_other_files_are_merged_if_git_has_their_original(tmp_path, has_git):
     install({"README.md": b"one\ntwo\nthree\n"}, tmp_path)

@@ -10,11 +10,12 @@ import pytest
 from distlab.cli.student.docs import _server
 from tests.command_line import output_of
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).resolve().parents[2]
 FOREIGN = "raise SystemExit('imported an unrelated module')"
 
 
-@pytest.mark.protects
 def test_unrelated_modules_do_not_hide_the_project_from_workers(tmp_path: Path) -> None:
     project = tmp_path / "project"
     (project / "labs").mkdir(parents=True)

@@ -20,6 +20,7 @@ def toy(tmp_path: Path) -> Toy:
     return planted(tmp_path)
 
 
+@pytest.mark.system
 def test_the_page_keeps_the_results_of_other_labs(toy: Toy) -> None:
     page = toy.root / "docs/labs/kill-matrix.md"
     page.parent.mkdir(parents=True)
@@ -38,6 +39,7 @@ def test_the_page_keeps_the_results_of_other_labs(toy: Toy) -> None:
     assert page.read_text() == text
 
 
+@pytest.mark.system
 def test_the_full_results_are_added_below_the_summary(toy: Toy) -> None:
     summary = (Path(__file__).parents[2] / "docs/labs/kill-matrix.md").read_text()
     page = toy.root / "docs/labs/kill-matrix.md"
@@ -50,7 +52,7 @@ def test_the_full_results_are_added_below_the_summary(toy: Toy) -> None:
     assert page.read_text().count("**keeps-twice**") == 1
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_only_missing_or_ineffective_witnesses_are_written(toy: Toy) -> None:
     file = toy.root / "grading/lab9_toy/witnesses.jsonl"
     other, good = map(json.loads, file.read_text().splitlines())
@@ -70,6 +72,7 @@ def test_only_missing_or_ineffective_witnesses_are_written(toy: Toy) -> None:
     assert "witness written" not in toy.run(*QUICK, "--record").stdout
 
 
+@pytest.mark.system
 def test_witnesses_in_one_file_per_mutant_are_still_read(toy: Toy) -> None:
     file = toy.root / "grading/lab9_toy/witnesses.jsonl"
     file.with_suffix("").mkdir()
@@ -82,6 +85,7 @@ def test_witnesses_in_one_file_per_mutant_are_still_read(toy: Toy) -> None:
     assert "witness written" not in done.stdout
 
 
+@pytest.mark.system
 def test_it_counts_how_known_bugs_are_named(toy: Toy) -> None:
     assert toy.run("skeleton", "--force").returncode == 0  # lists what is known
     done = toy.run("verify-graders", "--lab", "9", "--named", "2")
@@ -91,6 +95,7 @@ def test_it_counts_how_known_bugs_are_named(toy: Toy) -> None:
     assert unknown == "the bug is not known: 0 right, 0 twin, 0 wrong, 2 silent"
 
 
+@pytest.mark.system
 def test_one_mutant_is_verified_alone(toy: Toy) -> None:
     (toy.root / "grading/lab9_toy/witnesses.jsonl").unlink()
     done = toy.run(*QUICK, "--mutant", "forgets-to-sync", "--record")
@@ -100,6 +105,7 @@ def test_one_mutant_is_verified_alone(toy: Toy) -> None:
     assert "not checked: solutions, variants, steps and other mutants" in done.stdout
 
 
+@pytest.mark.system
 def test_a_narrowed_run_ends_with_what_it_did_not_check(toy: Toy) -> None:
     assert toy.run(*QUICK).stdout.splitlines()[-2:] == [
         "not checked: random scenarios after the first 3 of 1,000; variants in random scenarios; "
@@ -108,11 +114,13 @@ def test_a_narrowed_run_ends_with_what_it_did_not_check(toy: Toy) -> None:
     ]
 
 
+@pytest.mark.system
 def test_only_a_full_run_reports_a_full_success(toy: Toy) -> None:
     output = toy.run("verify-graders").stdout
     assert output.endswith(" scenarios with correct solutions\nno problems found\n")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("words", "said"),
     [
@@ -129,6 +137,7 @@ def test_a_mutant_that_cannot_be_verified_is_refused(
     assert said in done.stderr
 
 
+@pytest.mark.system
 def test_each_variant_is_graded_with_seeds_of_its_own_and_a_wrong_one_is_named(toy: Toy) -> None:
     with (toy.root / "grading/lab9_toy/storing/variants.py").open("a") as file:
         file.write(
@@ -147,6 +156,7 @@ def test_a_mutant_of_another_part_is_refused() -> None:
         next(verify(["lab0_rpc"], part="a", mutant="global-level", runs=0))
 
 
+@pytest.mark.system
 def test_solutions_and_mutants_are_verified_in_the_sandbox(toy: Toy) -> None:
     done = toy.run(*QUICK, "--sandbox")
     assert done.returncode == 0, done.stdout + done.stderr

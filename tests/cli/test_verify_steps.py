@@ -4,6 +4,8 @@ import pytest
 
 from tests.cli.test_commands import planted
 
+pytestmark = pytest.mark.system
+
 STEPS = """
 from msgspec.structs import replace
 

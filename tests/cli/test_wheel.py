@@ -24,6 +24,8 @@ from distlab.course.publish.release_pages import files_below
 from distlab.grade.solution import lab_names
 from tests.exam_bank import files_with_exam_answers
 
+pytestmark = pytest.mark.system
+
 PROJECT = Path(__file__).resolve().parents[2]
 MAKE = re.compile(
     r"\bmake (grade|demo|live|replay|show|hint|docs|clean|help)\b|\b(LAB|ID|PART|SANDBOX)="
@@ -105,7 +107,6 @@ def test_the_solutions_are_not_where_sandboxed_code_may_read(venv):
     assert [file.relative_to(venv).parts[0] for file in venv.rglob("prepared.zip")] == ["share"]
 
 
-@pytest.mark.nightly
 def test_the_prepared_course_equals_one_that_is_built_now(distlab, venv, tmp_path):
     distlab(tmp_path, "init prepared --bare")
     archive = venv / "share/distlab/prepared.zip"
@@ -118,7 +119,6 @@ def test_the_prepared_course_equals_one_that_is_built_now(distlab, venv, tmp_pat
     assert [path for path in prepared | built if prepared.get(path) != built.get(path)] == []
 
 
-@pytest.mark.nightly
 def test_the_commands_on_its_pages_are_valid_without_make(course):
     pages = {page: page.read_text() for page in course.rglob("*.md")}
     assert [page for page, text in pages.items() if MAKE.search(text)] == []
@@ -129,7 +129,6 @@ def test_the_commands_on_its_pages_are_valid_without_make(course):
         command.make_context(name, shlex.split(arguments))
 
 
-@pytest.mark.nightly
 def test_the_commands_that_a_failure_report_suggests_work(distlab, course):
     assert "to do" in distlab(course / "labs", "grade --lab 0 --part a", FAILED)
     report = distlab(course, "grade --lab 0 --promise RPC-S3 --solution mutant:no-table", FAILED)
@@ -139,7 +138,6 @@ def test_the_commands_that_a_failure_report_suggests_work(distlab, course):
     assert "RPC-S3" in distlab(course, f"hint {suggested['hint']}")
 
 
-@pytest.mark.nightly
 def test_plain_pytest_runs_the_labs(venv, course):
     command = [venv / "bin/python", "-m", "pytest", "-k", "RPC-S3", "--solution=mutant:no-table"]
     done = subprocess.run(command, cwd=course, env=ENVIRONMENT, capture_output=True, text=True)
@@ -148,7 +146,6 @@ def test_plain_pytest_runs_the_labs(venv, course):
     assert not list(venv.rglob("distlab/core/__pycache__/*pytest*")), "assertions were rewritten"
 
 
-@pytest.mark.nightly
 def test_the_other_student_commands_work(distlab, course):
     assert "passed" in distlab(course, "live --lab 0 --solution reference")
     assert "--solution reference" in distlab(course, "live --lab 0", FAILED)
@@ -159,14 +156,12 @@ def test_the_other_student_commands_work(distlab, course):
     assert "checkout" in distlab(course, "gradescope", SETUP)
 
 
-@pytest.mark.nightly
 def test_a_course_file_is_written_from_a_plan(distlab, course):
     said = distlab(course, "course --plan raft --start 2027-01-11 --timezone Europe/Paris")
     (course / "course.toml").unlink()
     assert "Sun 2027-01-17 23:59 CET" in said
 
 
-@pytest.mark.nightly
 def test_the_handouts_are_served(venv, course):
     command = [venv / "bin/distlab", "docs"]
     with subprocess.Popen(
@@ -189,7 +184,6 @@ def test_the_handouts_are_served(venv, course):
             server.terminate()
 
 
-@pytest.mark.nightly
 def test_the_demo_runs_outside_a_course(distlab, tmp_path):
     said = distlab(tmp_path, "demo")
     assert "the live cluster survived" in said
@@ -197,7 +191,6 @@ def test_the_demo_runs_outside_a_course(distlab, tmp_path):
     assert not list(tmp_path.iterdir())
 
 
-@pytest.mark.nightly
 def test_init_refuses_a_directory_that_is_not_empty(distlab, course, tmp_path):
     (tmp_path / "README.md").write_text("mine")
     assert "is not empty" in distlab(tmp_path, "init .", USAGE)

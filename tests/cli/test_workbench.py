@@ -15,6 +15,7 @@ import distlab.cli.workbench
 """
 
 
+@pytest.mark.system
 def test_the_workbench_imports_only_modules_available_in_a_browser() -> None:
     run_python("-c", WITHOUT)
 

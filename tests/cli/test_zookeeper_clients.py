@@ -19,7 +19,7 @@ from tests.cli.zookeeper import QUORUM, SERVERS, Ensemble, PathRequest, Plain
 
 ZK_CLI = Path("/usr/share/zookeeper/bin/zkCli.sh")
 once = pytest.mark.parametrize("ensemble", ["reference"], indirect=True)
-pytestmark = pytest.mark.timeout(10 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(10 * PATIENCE)]
 
 
 class CreateContainer(wire.Create):
@@ -62,7 +62,6 @@ def hurt(ensemble):
         yield {type(recipe): recipe for recipe in recipes}
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("recipe", RECIPES)
 def test_a_recipe_keeps_its_promise_while_servers_and_the_quorum_are_killed(hurt, recipe):
     hurt[recipe].check()
@@ -237,7 +236,6 @@ def test_a_session_outlives_the_gateway_when_that_is_killed_by_hand(ensemble, co
     ensemble.wait_until_whole()
 
 
-@pytest.mark.nightly
 @once
 @pytest.mark.skipif(not ZK_CLI.exists(), reason="there is no zkCli.sh here")
 def test_zookeepers_own_shell_creates_lists_and_reads(ensemble):

@@ -11,7 +11,7 @@ from kazoo.security import OPEN_ACL_UNSAFE
 from tests.cli.kept_log import PATIENCE, until
 from tests.cli.zookeeper import Ensemble, Plain, SetWatches, framed
 
-pytestmark = pytest.mark.timeout(10 * PATIENCE)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(10 * PATIENCE)]
 NO_NODE, BAD_ARGUMENTS, UNIMPLEMENTED, INVALID_ACL = -101, -8, -6, -114
 ROOT = wire.Exists("/", False)
 

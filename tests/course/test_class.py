@@ -119,6 +119,7 @@ def record(place: Path, name: str) -> Record:
     )
 
 
+@pytest.mark.system
 def test_every_format_reports_the_same_points(place: Path) -> None:
     run(place)
     table = rows(place)
@@ -149,7 +150,7 @@ def test_every_format_reports_the_same_points(place: Path) -> None:
     assert not list(place.glob("distlab-*"))
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("is_packed", [False, True], ids=["in the project", "in a release"])
 def test_a_missing_file_is_graded_as_a_skeleton(place: Path, is_packed: bool) -> None:
     """The project's own labs/ contains a complete solution, which must not be used."""
@@ -168,6 +169,7 @@ def test_a_missing_file_is_graded_as_a_skeleton(place: Path, is_packed: bool) ->
     assert report.labs[0].parts[0].is_not_started
 
 
+@pytest.mark.system
 def test_only_what_changed_is_graded_again(place: Path) -> None:
     run(place, "--runs", "5")
     before = record(place, "right"), record(place, "wrong")
@@ -194,6 +196,7 @@ DATA_FILES = {
 """The place of a data file in the project, and the path by which the grader in its lab's directory opens it."""
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("file", "path"), DATA_FILES.values(), ids=DATA_FILES)
 def test_a_corrected_data_file_of_a_grader_changes_the_grade(place, file, path) -> None:
     lab, data = place / "project/grading/lab9_toy", place / "project" / file
@@ -221,6 +224,7 @@ PARTS = (replace(PARTS[0], promises=[replace(p, judge=judge) for p in PARTS[0].p
     assert graded("right") == corrected
 
 
+@pytest.mark.system
 def test_fresh_runs_every_program_again(place: Path) -> None:
     run(place, "--runs", "1", "--student", "right")
     before = record(place, "right")
@@ -230,6 +234,7 @@ def test_fresh_runs_every_program_again(place: Path) -> None:
     assert (after.earned, after.earlier) == (before.earned, ())
 
 
+@pytest.mark.system
 def test_a_part_is_reused_unless_it_opened_a_changed_file(place: Path) -> None:
     lab, own = place / "project/grading/lab9_toy", place / "in/wrong/labs/lab9_toy"
     with (lab / "storing/__init__.py").open("a") as file:
@@ -254,7 +259,7 @@ def test_a_part_is_reused_unless_it_opened_a_changed_file(place: Path) -> None:
     assert second[1:] == graded(2)[1:] != first[1:]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_late_submission_joins_the_class(place: Path) -> None:
     run(place, "--runs", "5")
     before = {name: record(place, name) for name in ("right", "wrong")}
@@ -268,6 +273,7 @@ def test_a_late_submission_joins_the_class(place: Path) -> None:
     assert {name: record(place, name) for name in before} == before
 
 
+@pytest.mark.system
 def test_a_resubmission_keeps_the_earlier_report(place: Path) -> None:
     run(place, "--runs", "5")
     (place / "in/right/labs/lab9_toy/keeper.py").write_text(WRONG)
@@ -290,6 +296,7 @@ def test_a_resubmission_keeps_the_earlier_report(place: Path) -> None:
     assert "a newer submission was refused" in table["right"]["note"]
 
 
+@pytest.mark.system
 def test_submitting_another_lab_keeps_earlier_points(place: Path) -> None:
     run(place, "--runs", "5")
     shutil.rmtree(place / "in/right")
@@ -300,7 +307,7 @@ def test_submitting_another_lab_keeps_earlier_points(place: Path) -> None:
     assert (row["points"], row["note"]) == ("10", "all parts: an earlier submission")
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_differing_grading_settings_are_reported(place: Path) -> None:
     run(place, "--runs", "5")
     shutil.rmtree(place / "in/wrong")
@@ -311,6 +318,7 @@ def test_differing_grading_settings_are_reported(place: Path) -> None:
     assert "5 random schedules" in (place / "out/index.html").read_text()
 
 
+@pytest.mark.system
 def test_the_results_of_the_first_release_open_and_merge(place: Path) -> None:
     """distlab 0.1.0 wrote these results: one correct, one incorrect and one rejected submission."""
     shutil.copytree(Path(__file__).parent / "class_of_first_release", place / "out")
@@ -332,6 +340,7 @@ def test_the_results_of_the_first_release_open_and_merge(place: Path) -> None:
     assert not list((place / "out").rglob("*.yours*"))
 
 
+@pytest.mark.system
 def test_an_edited_table_is_preserved(place: Path) -> None:
     run(place, "--runs", "5")
     for name in ("class.csv", "students/right/index.html"):
@@ -344,6 +353,7 @@ def test_an_edited_table_is_preserved(place: Path) -> None:
     assert "yours" not in run(place, "--runs", "5")
 
 
+@pytest.mark.system
 def test_an_unrelated_directory_is_left_unchanged(place: Path) -> None:
     (place / "out").mkdir()
     (place / "out/index.html").write_text("my home page")
@@ -351,6 +361,7 @@ def test_an_unrelated_directory_is_left_unchanged(place: Path) -> None:
     assert [file.name for file in (place / "out").iterdir()] == ["index.html"]
 
 
+@pytest.mark.system
 def test_concurrent_runs_keep_each_others_results(place: Path) -> None:
     (place / "in").rename(place / "a")
     submission(place / "b", "late", reference())
@@ -363,6 +374,7 @@ def test_concurrent_runs_keep_each_others_results(place: Path) -> None:
     assert agreed(place).keys() == {"right", "wrong", "empty", "late"}
 
 
+@pytest.mark.system
 def test_a_dry_run_says_who_would_be_graded_and_grades_nothing(place: Path) -> None:
     (place / "in/alice.rar").write_bytes(b"Rar!")
     (place / "in/notes.txt").write_text("of mine")
@@ -374,6 +386,7 @@ def test_a_dry_run_says_who_would_be_graded_and_grades_nothing(place: Path) -> N
     assert not (place / "out").exists()
 
 
+@pytest.mark.system
 def test_grades_go_back_into_the_platform_s_table(place: Path) -> None:
     (place / "in/right").rename(place / "in/Zoë_7_assignsubmission_file")
     table = "Identifier,Full name,Grade,Maximum grade\r\nParticipant7,Zoë,,20.00\r\nParticipant8,Eve,,20.00\r\n"
@@ -390,6 +403,7 @@ def test_grades_go_back_into_the_platform_s_table(place: Path) -> None:
     assert [row[0] for row in csv.reader(excel.splitlines(), "excel-tab")][1:] == list(rows(place))
 
 
+@pytest.mark.system
 def test_a_class_of_an_earlier_release_keeps_its_names(place: Path) -> None:
     """Earlier releases named students after their files. The platform's ID identifies the student."""
     (place / "in/right").rename(place / "in/right_7_assignsubmission_file")
@@ -404,6 +418,7 @@ def test_a_class_of_an_earlier_release_keeps_its_names(place: Path) -> None:
     assert record(place, old.name).ids == ("moodle 7",)
 
 
+@pytest.mark.system
 def test_a_corrupt_record_is_not_trusted(place: Path) -> None:
     run(place, "--runs", "5")
     file = place / "out/students/right/record.json"
@@ -412,6 +427,7 @@ def test_a_corrupt_record_is_not_trusted(place: Path) -> None:
     assert record(place, "right").earned == 10
 
 
+@pytest.mark.system
 def test_a_hidden_seed_appears_nowhere_in_the_results(place: Path) -> None:
     (place / "secret").write_text("0123456789abcdef0123456789abcdef\n")
     run(place, "--secret", str(place / "secret"))
@@ -438,6 +454,7 @@ def test_seeds_are_a_function_of_the_secret_and_the_name() -> None:
             Seeds(**weak)  # type: ignore[arg-type]
 
 
+@pytest.mark.system
 def test_missing_inputs_are_reported(place: Path) -> None:
     if find_spec("ray") is None:
         assert "ray, or leave out" in run(place, "--executor", "ray", code=3)
@@ -447,7 +464,7 @@ def test_missing_inputs_are_reported(place: Path) -> None:
     assert "--secret" in run(place, "--per-student", code=2)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.skipif(find_spec("distributed") is None, reason="Dask is not installed")
 def test_dask_gives_the_same_results(place: Path) -> None:
     run(place)
@@ -462,7 +479,7 @@ def test_dask_gives_the_same_results(place: Path) -> None:
         ]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("told", [signal.SIGINT, signal.SIGTERM])
 def test_an_interrupted_run_leaves_no_process_or_partial_file(
     place: Path, told: signal.Signals
@@ -498,6 +515,7 @@ def test_an_interrupted_run_leaves_no_process_or_partial_file(
     assert "empty" in agreed(place)
 
 
+@pytest.mark.system
 def test_a_child_that_dies_leaves_no_temporary_file(tmp_path, monkeypatch) -> None:
     monkeypatch.setenv("TMPDIR", str(tmp_path))
     monkeypatch.setattr("tempfile.tempdir", str(tmp_path))
@@ -522,6 +540,7 @@ def _below(pid: int) -> list[int]:
     return found + [below for child in found for below in _below(child)]
 
 
+@pytest.mark.system
 def test_a_child_that_is_slow_to_start_gets_its_whole_task(
     place: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -533,6 +552,7 @@ def test_a_child_that_is_slow_to_start_gets_its_whole_task(
     assert work.decoded(work.carry_out(msgspec.json.encode(asked))).report.earned
 
 
+@pytest.mark.system
 def test_a_child_that_is_signaled_repeatedly_still_removes_its_directory(place: Path) -> None:
     endless = reference().replace(
         "def on_start(self) -> None:", "def on_start(self) -> None:\n        while True: pass"
@@ -557,6 +577,7 @@ def test_a_child_that_is_signaled_repeatedly_still_removes_its_directory(place: 
     assert not list(place.glob("distlab-*"))
 
 
+@pytest.mark.system
 def test_a_submission_cannot_exceed_the_memory_limit(place: Path) -> None:
     submission(place / "in", "greedy", f"{reference()}\nHOARD = bytes(700 << 20)\n")
     shutil.rmtree(place / "in/wrong")

@@ -183,6 +183,7 @@ def test_a_damaged_file_gives_a_course_or_a_message() -> None:
     assert all(re.match(r"course\.toml, line [1-9]\d*: .+\n", message) for message in messages)
 
 
+@pytest.mark.system
 def test_time_zones_do_not_need_the_data_of_the_system() -> None:
     code = (
         "import zoneinfo; zoneinfo.reset_tzpath([])\n"
@@ -192,6 +193,7 @@ def test_time_zones_do_not_need_the_data_of_the_system() -> None:
     assert "\ntzdata==" in (root() / "requirements.lock").read_text()
 
 
+@pytest.mark.system
 def test_the_workbench_loads_without_the_modules_that_browsers_lack() -> None:
     code = (
         "import sys; sys.modules.update(resource=None, tzdata=None); import distlab.cli.workbench"

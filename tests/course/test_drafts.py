@@ -70,6 +70,7 @@ def test_lab_1_is_not_a_prefix_of_lab_10(project):
         find_lab_name("1")
 
 
+@pytest.mark.system
 def test_a_draft_is_graded_only_by_name(project):
     everything = output("-m", "distlab", "grade", "--runs", "2")
     assert "lab1 " not in everything
@@ -77,6 +78,7 @@ def test_a_draft_is_graded_only_by_name(project):
     assert "10/10" in output("-m", "distlab", "grade", "--lab", "1", "--runs", "2")
 
 
+@pytest.mark.system
 def test_pytest_collects_a_draft_only_by_name(project):
     (project / "pyproject.toml").unlink()
     collected = output("-m", "pytest", "--collect-only", "-q", "labs")
@@ -111,6 +113,7 @@ def test_only_a_preview_of_the_site_has_a_draft(project, monkeypatch, is_preview
     assert ("Lab 1]" in (project / "pages/labs/index.md").read_text()) == is_preview
 
 
+@pytest.mark.system
 def test_the_checklist_names_what_a_draft_lacks(project):
     code = f"import sys; sys.path.append({str(PROJECT)!r}); from tests.labs.checklist import lacks; print(lacks('1'))"
     missing = output("-c", code)

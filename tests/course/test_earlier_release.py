@@ -60,6 +60,7 @@ def test_an_old_course_directory_must_be_updated_to_get_the_notes(tmp_path):
     assert upgrade_advice(tmp_path).endswith(ending)
 
 
+@pytest.mark.system
 def test_git_shows_the_previous_release_but_not_in_a_new_clone(project):
     unpack("c48411b7", "release/", project)
     (project / "src/distlab").mkdir(parents=True)
@@ -73,6 +74,7 @@ def test_git_shows_the_previous_release_but_not_in_a_new_clone(project):
     assert upgrade_advice(project / "new").startswith("no earlier release")
 
 
+@pytest.mark.system
 def test_a_shared_version_selects_its_oldest_release(project, monkeypatch):
     monkeypatch.setenv("DISTLAB_ROOT", str(unpack("18049dd1", "student/", project)))
     _, text, _ = CHECKS["upgrade"][0]()

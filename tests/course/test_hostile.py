@@ -80,7 +80,7 @@ def test_there_are_many_hostile_submissions() -> None:
     assert len(FILES) >= 40
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.timeout(3000)
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_hostile_submission_earns_nothing_and_gets_its_expected_verdict(
@@ -96,6 +96,7 @@ def test_a_hostile_submission_earns_nothing_and_gets_its_expected_verdict(
     assert says.partition(": ")[2] in reason
 
 
+@pytest.mark.system
 def test_hostile_output_contains_no_control_characters(records: dict[str, Record]) -> None:
     """The output has no terminal control characters and no bidirectional overrides."""
     text = msgspec.json.decode(msgspec.json.encode(records["escapes_in_text"]))

@@ -47,6 +47,7 @@ def exposures(edition):
     return list(map(str, edition.secrets.in_files(files)))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", PLANS)
 def test_every_assignment_of_a_plan_passes_the_leak_check(name):
     course = parse_course(plan_text(name, date(2028, 2, 7), ZoneInfo("UTC")))

@@ -50,7 +50,6 @@ def test_the_bug_is_shown_next_to_the_reference_with_the_decisive_event() -> Non
     )
 
 
-@pytest.mark.protects
 def test_lines_of_the_solution_are_folded() -> None:
     page = page_of("lab2_log", "counts-old-terms")
     assert [run["lines"] for run in runs_of(page)] == [{}, {}]

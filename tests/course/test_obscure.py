@@ -46,7 +46,6 @@ def steps(code):
             yield from steps(inner)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("lab", lab_names(with_drafts=True))
 def test_each_solution_keeps_its_lines_and_all_names_that_others_use(lab):
     for layer in ("reference", "alternative"):

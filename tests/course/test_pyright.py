@@ -18,7 +18,7 @@ pytest.importorskip("pyright")
 PROJECT = Path(__file__).resolve().parents[2]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize("style", Style)
 def test_skeletons_have_no_errors_or_warnings(tmp_path, style):
     tree = derived_tree(PROJECT / "grading", style)

@@ -108,6 +108,7 @@ def test_packed_solutions_run_but_are_unreadable(tmp_path: Path) -> None:
         importlib.import_module("packed_for_a_test.y")
 
 
+@pytest.mark.system
 def test_a_part_runs_with_the_packed_reference_of_the_others(
     tree: dict[str, bytes], tmp_path: Path
 ) -> None:
@@ -134,7 +135,7 @@ for lab in map(load_lab, lab_names()):
 """
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_students_own_test_meets_every_known_bug(tree: dict[str, bytes], tmp_path: Path) -> None:
     folder = lay_out(tree, tmp_path / "release")
     known, released = (
@@ -154,6 +155,7 @@ def test_a_students_own_test_meets_every_known_bug(tree: dict[str, bytes], tmp_p
     assert "Part A: your own test catches" in run(folder, "own", "--lab", "0")
 
 
+@pytest.mark.system
 def test_an_update_keeps_edited_files(tree: dict[str, bytes], tmp_path: Path) -> None:
     folder = lay_out(tree, tmp_path / "mine")
     mine, theirs, gone = "labs/lab0_rpc/framing.py", "labs/lab0_rpc/server.py", "docs/start.md"
@@ -176,6 +178,7 @@ def test_an_update_keeps_edited_files(tree: dict[str, bytes], tmp_path: Path) ->
     assert "which release?" in run(folder, "update", "--input", str(tmp_path), code=2)
 
 
+@pytest.mark.system
 def test_a_release_preserves_work_in_an_earlier_releases_directory(
     tree: dict[str, bytes], tmp_path: Path
 ) -> None:
@@ -204,6 +207,7 @@ def test_a_release_preserves_work_in_an_earlier_releases_directory(
     assert not (out / ".distlab/runs").exists()
 
 
+@pytest.mark.system
 def test_a_release_does_not_overwrite_an_unrelated_directory(tmp_path: Path) -> None:
     (tmp_path / "notes").write_text("mine")
     said = run(PROJECT, "release", "--through", "0", "--out", str(tmp_path), code=2)
@@ -211,6 +215,7 @@ def test_a_release_does_not_overwrite_an_unrelated_directory(tmp_path: Path) -> 
     assert [file.name for file in tmp_path.iterdir()] == ["notes"]
 
 
+@pytest.mark.system
 def test_an_incomplete_release_is_refused(tree: dict[str, bytes], tmp_path: Path) -> None:
     folder, half = lay_out(tree, tmp_path / "mine"), lay_out(tree, tmp_path / "half")
     (half / "README.md").unlink()
@@ -219,7 +224,7 @@ def test_an_incomplete_release_is_refused(tree: dict[str, bytes], tmp_path: Path
     assert (folder / "README.md").read_bytes() == tree["README.md"]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -> None:
     (tmp_path / "secret").write_text("0123456789abcdef")
     command = ["--lab", "0", "--secret", str(tmp_path / "secret"), "--out", str(tmp_path / "a.zip")]
@@ -244,6 +249,7 @@ def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -
     assert (tmp_path / "a.zip").read_bytes() == first
 
 
+@pytest.mark.system
 def test_what_gradescope_runs_grades_a_submission(tmp_path: Path) -> None:
     """The script itself, with its folders moved below a temporary one."""
     run(PROJECT, "gradescope", "--lab", "0", "--part", "a", "--out", str(tmp_path / "a.zip"))
@@ -268,6 +274,7 @@ def test_what_gradescope_runs_grades_a_submission(tmp_path: Path) -> None:
     assert {test["extra_data"]["state"] for test in found["tests"]} == {"not started"}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("is_old", "python"), [(1, "newer"), (0, "python3")])
 def test_gradescope_s_setup_brings_a_python_where_its_own_is_old(
     tmp_path: Path, is_old: int, python: str
@@ -290,7 +297,7 @@ def test_gradescope_s_setup_brings_a_python_where_its_own_is_old(
     assert said.decode() == f"make setup PYTHON={python}\n"
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution(
     tmp_path: Path,
 ) -> None:
@@ -323,7 +330,7 @@ def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution
     }  # fmt: skip
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.skipif(bool(hindrance()), reason="this machine has no sandbox")
 def test_the_packed_reference_can_be_graded_in_the_sandbox(tree, tmp_path: Path) -> None:
     options = ("--lab", "0", "--part", "a", "--solution", "reference", "--runs", "5", "--sandbox")

@@ -185,6 +185,7 @@ for name in names:
 """
 
 
+@pytest.mark.system
 def test_the_skeletons_in_this_repository_can_be_imported() -> None:
     names = sorted(folder.name for folder in (ROOT / "labs").glob("lab*_*"))
     assert not run_python("-c", IMPORT_ALL, str(ROOT), *names).stderr

@@ -84,6 +84,7 @@ def test_a_missing_module_counts_as_not_started(student: Path):
         trusted(LAB, "batch")
 
 
+@pytest.mark.system
 def test_recorded_answers_replace_the_reference_in_unit_tests(tmp_path, monkeypatch):
     lab = load_lab("6")
     tests = [test for promise in lab.part("A1").promises for test in promise.unit_tests]

@@ -7,9 +7,10 @@ import shutil
 import pytest
 
 from distlab.cli.program import run
-from distlab.course.publish import install, release, untouched
+from distlab.course.publish import install, release
 from distlab.course.publish.skeleton import Style, derived_tree
-from distlab.course.publish.untouched import untouched_labs
+from distlab.course.updates import untouched
+from distlab.course.updates.untouched import untouched_labs
 from distlab.grade.solution import lab_names, root
 from distlab.grader.processes.children import Children
 
@@ -112,6 +113,7 @@ def course(project, monkeypatch):
     return project
 
 
+@pytest.mark.system
 def test_the_overview_starts_no_child_and_prints_the_same_as_a_grading(course, monkeypatch, capsys):
     def overview(*options):
         code = run(["grade", *options])
@@ -129,6 +131,7 @@ def test_the_overview_starts_no_child_and_prints_the_same_as_a_grading(course, m
     assert overview() == real
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("options", [["--export", "json:report.json"], ["--part", "0a"]])
 def test_a_report_and_the_page_of_a_part_come_from_a_grading(course, options):
     run(["grade", *options])

@@ -12,6 +12,8 @@ from distlab.course.publish.install import apply, changes
 from tests.cli.test_update_merges import PATH, SKELETON, WORK, improved
 from tests.course.test_update_handover import code
 
+pytestmark = pytest.mark.system
+
 GUIDE = "labs/lab0_rpc/README.md"
 MORE_WORK = WORK.replace(b'raise NotImplementedError("0A: negate the number")', b"return -a")
 

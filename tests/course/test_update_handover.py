@@ -7,6 +7,8 @@ from distlab.course.publish.release_pages import files_below
 from distlab.grade.solution import root
 from tests.course.test_update_safety import RELEASES, A, unpack, update
 
+pytestmark = pytest.mark.system
+
 MAIN = "src/distlab/__main__.py"
 
 

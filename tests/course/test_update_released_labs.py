@@ -37,6 +37,7 @@ def skeletons(commit):
     return {path: text for path, text in stored(commit).items() if path.startswith("labs/")}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_every_solved_file_still_defines_the_names_that_it_uses(tmp_path, commit, solution):
     deliver(skeletons(commit), tmp_path)

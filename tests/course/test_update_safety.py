@@ -98,7 +98,7 @@ class Student(RuleBasedStateMachine):
         assert [text for text in self.texts if text not in whole] == []
 
 
-TestStudent = Student.TestCase
+TestStudent = pytest.mark.system(Student.TestCase)
 TestStudent.settings = settings(
     max_examples=25, stateful_step_count=15, derandomize=True, database=None, deadline=None
 )

@@ -41,6 +41,7 @@ def in_new_process(project):
     return recordings(project, "lab0_rpc")
 
 
+@pytest.mark.system
 def test_concurrent_builds_leave_one_cache_file_that_is_reused(project, monkeypatch) -> None:
     with ThreadPoolExecutor() as pool:
         first, second = pool.map(in_new_process, [project] * 2)
@@ -49,6 +50,7 @@ def test_concurrent_builds_leave_one_cache_file_that_is_reused(project, monkeypa
     assert first == second == in_new_process(project)
 
 
+@pytest.mark.system
 def test_a_changed_solution_is_recorded_again(project) -> None:
     recordings(project, "lab0_rpc")
     for file in project.glob("*/lab0_rpc/reference/*.py"):
@@ -57,6 +59,7 @@ def test_a_changed_solution_is_recorded_again(project) -> None:
         recordings(project, "lab0_rpc")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("obstacle", [".cache", ".cache/warmup/lab0_rpc.msgpack"])
 def test_an_unwritable_or_damaged_cache_is_ignored(project, obstacle) -> None:
     (project / obstacle).parent.mkdir(parents=True, exist_ok=True)
@@ -64,6 +67,7 @@ def test_an_unwritable_or_damaged_cache_is_ignored(project, obstacle) -> None:
     assert recordings(project, "lab0_rpc") == recordings(PROJECT, "lab0_rpc")
 
 
+@pytest.mark.system
 def test_a_stored_recording_is_read_only_where_the_solution_is_packed(project) -> None:
     first, second, *_ = questions("lab0_rpc")
     current = recordings(project, "lab0_rpc")

@@ -119,6 +119,7 @@ def test_both_searches_find_the_solutions_in_an_ordinary_release(closed: Edition
     assert {exposure.part for exposure in closed.secrets.in_files(tree)} == set(closed.withheld)
 
 
+@pytest.mark.system
 @pytest.mark.skipif(shutil.which("npm") is None, reason="there is no npm here")
 def test_no_solution_is_in_the_release_or_in_its_site(
     closed: Edition, release: Path, tmp_path: Path
@@ -225,6 +226,7 @@ def student(release: Path, tmp_path: Path) -> Path:
     return folder
 
 
+@pytest.mark.system
 def test_a_part_runs_on_the_students_earlier_part(student: Path) -> None:
     install(student, "lab0_rpc", "tracing")
     grade = ("grade", "--part", "0c", "--runs", "2")
@@ -235,7 +237,7 @@ def test_a_part_runs_on_the_students_earlier_part(student: Path) -> None:
         run(student, *grade, "--sandbox")
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "command",
     [
@@ -253,6 +255,7 @@ def test_a_feature_that_needs_the_reference_says_when_it_comes(release: Path, co
     )
 
 
+@pytest.mark.system
 def test_the_verdicts_are_those_of_the_full_project(student: Path) -> None:
     results = list(compare_release.compare(student, load_lab("0"), "c", mutants=2, runs=2))
     assert [got for _, _, got in results] == [expected for _, expected, _ in results]
@@ -260,7 +263,7 @@ def test_the_verdicts_are_those_of_the_full_project(student: Path) -> None:
     assert passes == [True, False, False]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_published_solutions_replace_the_students_and_fakes_replace_later_parts(
     tmp_path: Path,
 ) -> None:
@@ -338,7 +341,7 @@ def project(tmp_path: Path) -> Path:
     return folder
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("command", "message"),
     [
@@ -379,7 +382,7 @@ def test_a_later_release_keeps_the_published_solutions(
     assert published(course, "", False) == ["hw1"]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_quiz_needs_none_of_our_solutions(release: Path, tmp_path: Path) -> None:
     project = shutil.copytree(release, tmp_path / "project")
     install(project, "lab0_rpc", "framing", "echo", "client", "server")

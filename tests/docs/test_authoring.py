@@ -72,6 +72,7 @@ def python(project: Path, *arguments: str) -> str:
     return done.stdout
 
 
+@pytest.mark.system
 @pytest.mark.timeout(900)
 def test_the_example_part_works_and_obeys_the_rules_of_the_project(tmp_path: Path) -> None:
     project = tmp_path / "project"

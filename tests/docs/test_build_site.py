@@ -40,6 +40,7 @@ def python(*arguments: str) -> None:
     subprocess.run([sys.executable, *arguments], check=True)
 
 
+@pytest.mark.system
 def test_mkdocs_alone_builds_the_generated_pages(course: Path) -> None:
     (course / "mkdocs.yml").write_text(CURRENT)
     python("-m", "tools.build_site", "pages")
@@ -48,6 +49,7 @@ def test_mkdocs_alone_builds_the_generated_pages(course: Path) -> None:
     assert GENERATED in (course / "site/index.html").read_text()
 
 
+@pytest.mark.system
 def test_mkdocs_builds_with_the_configuration_of_an_earlier_release(course: Path) -> None:
     (course / "mkdocs.yml").write_text(RELEASED)
     python("-P", "-m", "mkdocs", "build", "--strict", "--quiet")
@@ -56,7 +58,7 @@ def test_mkdocs_builds_with_the_configuration_of_an_earlier_release(course: Path
     assert outside_requests(course / "site") == []
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("config", [CURRENT, RELEASED], ids=["current", "released"])
 def test_a_served_page_is_updated_when_it_is_edited(course: Path, config: str) -> None:
     (course / "mkdocs.yml").write_text(config)
@@ -113,6 +115,7 @@ def test_a_refresh_follows_the_source_and_continues_after_an_invalid_page(tmp_pa
     assert [file.name for file in target.iterdir()] == ["renamed.md"]
 
 
+@pytest.mark.system
 def test_a_requested_page_is_built_without_the_others(course: Path) -> None:
     (course / "mkdocs.yml").write_text(CURRENT)
     (course / "docs/second.md").write_text("# The second title\n\nIts text.")

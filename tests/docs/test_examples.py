@@ -12,6 +12,7 @@ from tests.labs.solutions import modules
 DOCS = Path(__file__).resolve().parents[2] / "docs"
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "page", [pytest.param(page, id=str(page.relative_to(DOCS))) for page in DOCS.rglob("*.md")]
 )

@@ -6,6 +6,7 @@ from benchmarks import ROOT
 from benchmarks.famous_bugs.gallery import FOLDER, NAMES, find_bug, search
 from distlab.course.publish.release_pages import documentation
 from distlab.grade.scenario import Scenario
+from tests.sizes import size
 
 
 def stored(name):
@@ -27,16 +28,14 @@ def test_a_report_shows_the_write_that_the_invariant_remembers():
     assert "self.committed: () ->" in str(find_bug("viewstamped", **stored("viewstamped")))
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("name", NAMES)
 def test_the_search_finds_the_bug(name):
     assert find_bug(name)
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("name", NAMES)
 def test_the_fix_passes_the_search(name):
-    assert search(name, fixed=True).succeeded
+    assert search(name, fixed=True, **size({"runs": 30}, {})).succeeded
 
 
 def test_a_release_has_neither_the_protocols_nor_links_to_them():

@@ -48,6 +48,7 @@ def first_tasks():
                 yield pytest.param(task, id=task["number"] + task["part"].upper())
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("task", list(first_tasks()))
 def test_the_readme_the_grader_and_the_steps_begin_with_the_handouts_function(task) -> None:
     lab, code = load_definition(task["number"]).name, task["part"].upper()

@@ -102,6 +102,7 @@ def test_a_deck_without_a_chapter_shows_its_notes_and_has_no_other_keyword():
     assert "why" in chapter_of(source, "")
 
 
+@pytest.mark.system
 def test_every_slide_fits_and_has_a_page_in_the_pdf(site, browser):
     page = browser.new_page(viewport={"width": 1280, "height": 720}, offline=True)
     for lecture in LECTURES:
@@ -119,6 +120,7 @@ def test_every_slide_fits_and_has_a_page_in_the_pdf(site, browser):
     page.close()
 
 
+@pytest.mark.system
 def test_the_speaker_view_shows_the_notes_from_a_file(site, browser):
     page = browser.new_page(offline=True)
     page.goto((site / "lectures/lab0-rpc.html").as_uri())
@@ -191,6 +193,7 @@ def test_a_comment_in_code_starts_no_slide_or_note():
     assert slide.notes == "Ask: why?"
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("program", ["no-such-browser", "false"])
 def test_without_a_working_browser_the_reader_prints(tmp_path, monkeypatch, capsys, program):
     monkeypatch.setenv("CHROMIUM", program)

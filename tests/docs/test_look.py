@@ -12,6 +12,8 @@ from playwright.sync_api import Browser, Page
 
 from tools.workbench import NODE
 
+pytestmark = pytest.mark.system
+
 AXE = NODE / "node_modules/axe-core/axe.min.js"
 RULES = ["color-contrast", "link-in-text-block", "scrollable-region-focusable", "aria-dialog-name"]
 
@@ -97,7 +99,6 @@ def test_no_page_is_wider_than_a_phone(site: Path, phone: Page) -> None:
     assert wide == []
 
 
-@pytest.mark.repetitive
 @pytest.mark.skipif(shutil.which("npm") is None, reason="axe-core comes with npm")
 @pytest.mark.parametrize("name", ["index", "start", "labs/index", "labs/lab0"])
 def test_a_page_can_be_read_in_both_schemes_and_scrolled_by_keyboard(

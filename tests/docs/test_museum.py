@@ -2,7 +2,10 @@
 
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser, expect
+
+pytestmark = pytest.mark.system
 
 
 def test_the_bug_filter_is_stored_in_the_url(site: Path, browser: Browser) -> None:

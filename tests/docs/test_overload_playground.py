@@ -2,9 +2,11 @@
 
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser
 
 
+@pytest.mark.system
 def test_a_stall_keeps_the_service_down_until_it_is_cured(site: Path, browser: Browser) -> None:
     page = browser.new_page(reduced_motion="reduce")  # the model then starts paused
     page.route("**/search/**", lambda route: route.abort())

@@ -3,6 +3,7 @@
 import re
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Browser
 
 from distlab.trace.svg import STYLE
@@ -18,6 +19,7 @@ COVERED = """labels => labels.flatMap(label => {
 })"""
 
 
+@pytest.mark.system
 def test_no_label_covers_another_text(site: Path, browser: Browser) -> None:
     pictures = [
         f'<div title="{file.name}">{picture}</div>'

@@ -7,6 +7,8 @@ from pathlib import Path
 import pytest
 from playwright.sync_api import Browser
 
+pytestmark = pytest.mark.system
+
 
 @pytest.mark.parametrize(
     ("query", "page_name", "heading"),

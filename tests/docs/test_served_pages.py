@@ -13,6 +13,8 @@ from distlab.grade.playground.status_page import StatusPage
 from tests.pictures.pages import SCREEN, picture_when, press, seek, served
 from tools.workbench import NODE
 
+pytestmark = pytest.mark.system
+
 COMMANDS = {
     "play": (("play", "--lab", "1", "--scene", "straggler"), "Crash worker-1"),
     "live": (("live", "--lab", "3", "--keep", "--solution", "reference"), "Pause node-1"),
@@ -59,7 +61,6 @@ def server(request, tmp_path_factory):
 
 
 @pytest.mark.parametrize("removed", [(), ("Host", "Sec-Fetch")], ids=["tunnel", "plain proxy"])
-@pytest.mark.protects
 def test_a_page_works_through_a_proxy_but_only_with_the_token(browser, server, removed):
     with proxy(server.url, removed) as url, browser.new_page(viewport=SCREEN) as page:
         assert page.goto(f"{url[:-2]}x/").status == 403

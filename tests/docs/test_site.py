@@ -14,6 +14,7 @@ from tests.docs.site import broken_links, outside_requests
 STOCK = f"INHERIT: {ROOT}/mkdocs.yml\ntheme:\n  name: mkdocs\n"
 
 
+@pytest.mark.system
 def test_every_page_is_built(site: Path) -> None:
     pages = {page.relative_to(ROOT / "docs") for page in (ROOT / "docs").rglob("*.md")}
     pages = {page for page in pages if not draft_filter(ROOT)(page.as_posix())}
@@ -21,6 +22,7 @@ def test_every_page_is_built(site: Path) -> None:
     assert {page for page in pages if not (site / page.with_suffix(".html")).is_file()} == set()
 
 
+@pytest.mark.system
 def test_an_unrelated_directory_is_not_emptied(tmp_path: Path) -> None:
     (tmp_path / "index.html").write_text("my home page")
     with pytest.raises(subprocess.CalledProcessError):
@@ -28,18 +30,22 @@ def test_an_unrelated_directory_is_not_emptied(tmp_path: Path) -> None:
     assert (tmp_path / "index.html").read_text() == "my home page"
 
 
+@pytest.mark.system
 def test_no_link_is_broken(site: Path) -> None:
     assert broken_links(site) == []
 
 
+@pytest.mark.system
 def test_nothing_is_fetched_from_outside(site: Path) -> None:
     assert outside_requests(site) == []
 
 
+@pytest.mark.system
 def test_the_site_can_be_searched(site: Path) -> None:
     assert "distlab" in (site / "search" / "search_index.json").read_text()
 
 
+@pytest.mark.system
 def test_search_works_from_a_file_url(site: Path, browser: Browser) -> None:
     page = browser.new_page(viewport={"width": 1300, "height": 800})
     page.goto((site / "index.html").as_uri())
@@ -55,6 +61,7 @@ def test_the_configuration_has_no_hooks() -> None:
     assert not re.search(r"^hooks:", (ROOT / "mkdocs.yml").read_text(), re.MULTILINE)
 
 
+@pytest.mark.system
 def test_no_placeholder_is_left_in_the_site(site: Path) -> None:
     placeholder = re.compile(
         r"<!-- (warmup|museum|size|kill matrix|broken run|scene|task|workbench)\b"
@@ -62,7 +69,7 @@ def test_no_placeholder_is_left_in_the_site(site: Path) -> None:
     assert [page for page in site.rglob("*.html") if placeholder.search(page.read_text())] == []
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_pages_build_with_the_stock_theme(tmp_path: Path) -> None:
     """The Material theme is nearing its end of life, so the pages must also build with the stock theme."""
     for name in ("docs", "src", "tools"):

@@ -39,6 +39,7 @@ def test_each_lab_has_three_exam_questions_of_four_points(lab: str) -> None:
         assert sum(map(int, re.findall(r"\((\d)\)", marking))) == 4, question
 
 
+@pytest.mark.system
 def test_the_site_has_no_exam_answers(site: Path) -> None:
     files = files_below(site, site) | {"planted": BANK.read_bytes()}
     assert files_with_exam_answers(files) == ["planted"]

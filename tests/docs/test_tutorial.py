@@ -50,7 +50,7 @@ def assert_shows(report: str, step: Step) -> None:
     assert re.search(".*".join(pieces), " ".join(report.split())), report
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("kind", ["checkout", "release", "init"])
 def test_each_step_gives_the_report_on_the_page(kind: str, tmp_path: Path) -> None:
     project = create(kind, tmp_path)
@@ -59,6 +59,7 @@ def test_each_step_gives_the_report_on_the_page(kind: str, tmp_path: Path) -> No
         assert_shows(distlab(project, GRADE, code), step)
 
 
+@pytest.mark.system
 def test_the_commands_on_the_page_work_on_the_duplicate(tmp_path: Path) -> None:
     project = create("checkout", tmp_path)
     *before, fix = steps()
@@ -81,7 +82,7 @@ def test_the_commands_on_the_page_work_on_the_duplicate(tmp_path: Path) -> None:
             watcher.terminate()
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("name", "right", "wrong", "promise"),
     [
@@ -101,6 +102,7 @@ def test_an_incomplete_fix_fails(
     assert f"BROKEN {promise}" in distlab(project, GRADE, FAILED)
 
 
+@pytest.mark.system
 def test_the_tutorial_is_in_no_total_and_no_submission(tmp_path: Path) -> None:
     project = create("checkout", tmp_path)
     write(project, *steps())

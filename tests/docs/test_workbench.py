@@ -23,7 +23,10 @@ REFERENCE = ROOT / "solutions" / "lab0_rpc" / "reference"
 PATIENCE = 300_000  # milliseconds; long because the machine may be busy
 FREE = "document.getElementById('grade')?.disabled === false"
 
-pytestmark = pytest.mark.skipif(shutil.which("npm") is None, reason="there is no npm here")
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(shutil.which("npm") is None, reason="there is no npm here"),
+]
 
 
 class Quiet(SimpleHTTPRequestHandler):
@@ -82,7 +85,6 @@ def graded(page: Page, button: str = "#grade", **sources: str) -> str:
     return page.inner_text("#status")
 
 
-@pytest.mark.nightly
 def test_a_skeleton_leads_to_its_first_gap_and_given_files_can_only_be_read(tab: Page) -> None:
     page = workbench(tab, 0, "A")
     assert graded(page) == "0A: 0 of 15 points; 0 of 4 steps"
@@ -96,7 +98,6 @@ def test_a_skeleton_leads_to_its_first_gap_and_given_files_can_only_be_read(tab:
     page.click("#read-handout")
 
 
-@pytest.mark.nightly
 def test_a_wrong_program_is_shown_with_its_line_and_its_run(page: Page) -> None:
     echo = (REFERENCE / "echo.py").read_text()
     careless = echo.replace("if frame is None:", "if False:")
@@ -119,7 +120,6 @@ def test_a_wrong_program_is_shown_with_its_line_and_its_run(page: Page) -> None:
     assert graded(page, replay, echo=echo) == "Replay: fixed"
 
 
-@pytest.mark.nightly
 def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test(
     page: Page,
 ) -> None:
@@ -136,7 +136,6 @@ def test_a_broken_promise_is_shown_with_what_was_printed_in_its_run_or_unit_test
     assert re.search(r"your code printed:\s+asked for \d", page.inner_text("#result"))
 
 
-@pytest.mark.nightly
 def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     framing = (REFERENCE / "framing.py").read_text()
     endless = f"{framing}\n\ndef seal(frame: Frame) -> bytes:\n    while True:\n        pass\n"
@@ -146,7 +145,6 @@ def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     assert "in seal" in page.inner_text("#result")
 
 
-@pytest.mark.protects
 def test_a_correct_program_gets_full_points_and_can_be_downloaded_for_submission(
     page: Page, tmp_path: Path
 ) -> None:
@@ -192,7 +190,6 @@ def test_the_tutorial_can_be_completed_from_the_home_page(tab: Page) -> None:
     tab.wait_for_selector(".labs")
 
 
-@pytest.mark.nightly
 def test_the_next_visit_needs_no_network(page: Page) -> None:
     page.wait_for_function("navigator.serviceWorker.controller !== null")
     page.context.set_offline(True)
@@ -204,7 +201,6 @@ def test_the_next_visit_needs_no_network(page: Page) -> None:
     page.context.set_offline(False)
 
 
-@pytest.mark.nightly
 def test_the_playground_shows_a_write_that_a_bug_loses(tab: Page) -> None:
     tab.set_default_timeout(PATIENCE)
     tab.click("text=Break a running Raft cluster")
@@ -226,7 +222,6 @@ def test_the_playground_shows_a_write_that_a_bug_loses(tab: Page) -> None:
     tab.wait_for_selector(".node.down")
 
 
-@pytest.mark.nightly
 def test_every_linked_scene_opens_in_the_playground(site: Path, tab: Page) -> None:
     pages = "".join(file.read_text() for file in site.rglob("*.html"))
     scenes = set(re.findall(r"playground.html\?part=(\w+)&(?:amp;)?scene=(\w+)", pages))
@@ -237,7 +232,6 @@ def test_every_linked_scene_opens_in_the_playground(site: Path, tab: Page) -> No
         assert "cannot be shown" not in outcome.inner_text(timeout=PATIENCE), scene
 
 
-@pytest.mark.nightly
 def test_a_part_of_lab_10_is_graded_next_to_its_section_of_the_handout(tab: Page) -> None:
     page = workbench(tab, 10, "B")
     assert any(frame.url.endswith("labs/lab10.html#b-crdts") for frame in page.frames)
@@ -245,14 +239,12 @@ def test_a_part_of_lab_10_is_graded_next_to_its_section_of_the_handout(tab: Page
     assert graded(page, crdts=crdts) == "10B: 20 of 20 points"
 
 
-@pytest.mark.nightly
 def test_a_part_of_lab_9_is_graded_on_top_of_our_earlier_parts(tab: Page) -> None:
     page = workbench(tab, 9, "B")
     merges = (ROOT / "solutions/lab9_store/reference/merges.py").read_text()
     assert graded(page, merges=merges) == "9B: 35 of 35 points"
 
 
-@pytest.mark.nightly
 def test_a_capstone_is_graded_on_our_solution_of_an_earlier_lab(tab: Page) -> None:
     page = workbench(tab, 11, "A")
     orders = (ROOT / "solutions/lab11_payments/reference/orders.py").read_text()

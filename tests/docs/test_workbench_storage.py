@@ -94,6 +94,7 @@ def release_of(page: Page, file: str) -> str:
     return str(page.evaluate(script, file))
 
 
+@pytest.mark.system
 def test_two_courses_keep_their_own_work_and_both_work_offline(page: Page, tmp_path: Path) -> None:
     publish(tmp_path / "b", "2")
     visit(page, "a")
@@ -104,6 +105,7 @@ def test_two_courses_keep_their_own_work_and_both_work_offline(page: Page, tmp_p
     assert [visit(page, "a"), visit(page, "b")] == ["# course a", "# course b"]
 
 
+@pytest.mark.system
 def test_legacy_work_is_copied_to_the_first_course_and_offered_to_the_next(page: Page) -> None:
     save_legacy_work(page)
     assert visit(page, "a") == "# old work"
@@ -119,6 +121,7 @@ def test_legacy_work_is_copied_to_the_first_course_and_offered_to_the_next(page:
     assert LEGACY.items() <= page.evaluate("({...localStorage})").items()
 
 
+@pytest.mark.system
 def test_legacy_work_survives_a_migration_into_full_storage(page: Page) -> None:
     save_legacy_work(page)
     page.evaluate("""() => {
@@ -133,6 +136,7 @@ def test_legacy_work_survives_a_migration_into_full_storage(page: Page) -> None:
     assert page.is_hidden("#not-saved")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("is_granted", [True, False])
 def test_a_warning_is_shown_unless_storage_is_persistent(page: Page, is_granted: bool) -> None:
     page.add_init_script(f"navigator.storage.persist = async () => {str(is_granted).lower()}")
@@ -140,6 +144,7 @@ def test_a_warning_is_shown_unless_storage_is_persistent(page: Page, is_granted:
     expect(page.locator("#not-persistent")).to_be_visible(visible=not is_granted)
 
 
+@pytest.mark.system
 def test_the_editor_works_and_warns_where_storage_is_blocked(page: Page) -> None:
     page.add_init_script(
         "Object.defineProperty(window, 'localStorage', { get() { throw new DOMException('', 'SecurityError') } })"
@@ -152,6 +157,7 @@ def test_the_editor_works_and_warns_where_storage_is_blocked(page: Page) -> None
     assert page.inner_text(".cm-content") == "# in memory"
 
 
+@pytest.mark.system
 def test_a_new_release_replaces_every_grader_and_keeps_the_work(page: Page, tmp_path: Path) -> None:
     publish(tmp_path / "a", "1")
     visit(page, "a")

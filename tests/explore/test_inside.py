@@ -72,7 +72,6 @@ def freeze_state(state: dict[str, Any]) -> Any:
     return tuple((name, freeze(value)) for name, value in state.items())
 
 
-@pytest.mark.slow
 def test_simulated_states_of_random_programs_are_reached_by_the_explorer() -> None:
     compared, moments = 0, 0
     for seed in range(320):

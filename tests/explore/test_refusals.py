@@ -391,7 +391,6 @@ def test_an_exception_in_a_handler_is_a_violation_with_its_trace() -> None:
     assert "while it handles Note(n=4)" in result.reason
 
 
-@pytest.mark.slow
 def test_a_search_is_the_same_under_every_hash_seed() -> None:
     code = (
         "from tests.examples import small_election as e\n"

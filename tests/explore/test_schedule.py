@@ -80,7 +80,6 @@ def test_the_simulator_breaks_the_same_invariant(name: str) -> None:
     assert holds(AsWorld(replayed(scope, result))) == result.reason  # type: ignore[arg-type]
 
 
-@pytest.mark.slow
 def test_counterexamples_of_random_programs_replay_in_the_simulator() -> None:
     broken = raised = 0
     for seed in range(400):

@@ -36,7 +36,6 @@ def compare(seed: int) -> list[str]:
     return endings
 
 
-@pytest.mark.slow
 def test_the_explorer_agrees_with_naive_search_on_random_programs() -> None:
     ended = Counter(ending for seed in range(SEEDS) for ending in compare(seed))
     assert ended["exhausted"] >= 400, ended

@@ -33,7 +33,7 @@ def with_more(name: str, value: str) -> str:
     )
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("line", "resource"),
     [
@@ -67,6 +67,7 @@ def test_a_cost_that_grows_faster_than_the_references_is_reported(
     assert "in our solutions" in result.broken.expected
 
 
+@pytest.mark.system
 def test_a_constant_cost_is_accepted(tmp_path: Path) -> None:
     source = with_more("table", "[0] * 100_000")
     assert promise(grade(tree(tmp_path, source))).state is State.PASSED

@@ -8,6 +8,7 @@ from msgspec.structs import replace
 
 from distlab.core import Node
 from distlab.core.cluster import Cluster, Member
+from distlab.grade.costs import comparisons
 from distlab.grade.lab import Stage
 from distlab.grade.limits import cpu_limit
 from distlab.grade.limits.cpu_limit import RUN_LIMIT
@@ -38,6 +39,8 @@ def calls_provided_code(count):
 def never_ends(count):
     while True:
         count += 1
+def interns(keys):
+    return keys[1] in keys and __import__("sys").intern(keys[1])
 def is_on_a_slow_machine(count):
     end = time.process_time() + 0.3
     while time.process_time() < end:
@@ -81,6 +84,12 @@ def test_a_program_is_stopped_at_the_limit_and_its_line_is_named(verdict_of, fun
     verdict = verdict_of(function, 1_000)
     assert verdict.is_broken
     assert verdict.reason.endswith(f"at line {line} of fair.py.")
+
+
+def test_a_program_that_refuses_the_counting_strings_does_not_crash(solution):
+    module = solution.module("fair").__name__
+    with solution.limited():
+        assert solution.beside(comparisons)(module, "interns", ("a", "b")) == 1
 
 
 def test_one_call_may_take_longer_than_in_other_tests(verdict_of, monkeypatch):

@@ -44,7 +44,6 @@ def test_other_functions_keep_their_full_time_limit() -> None:
         busy(1)
 
 
-@pytest.mark.nightly
 def test_repeated_calls_to_a_hanging_function_are_cut_short() -> None:
     with pytest.raises(Stuck), processor_time(0.5, (__file__,)):
         busy(100)
@@ -69,6 +68,7 @@ def test_long_calls_into_c_count_in_full(monkeypatch) -> None:
     assert len(calls) == 3
 
 
+@pytest.mark.system
 def test_a_loop_that_spends_its_time_in_the_kernel_is_stuck_and_not_killed() -> None:
     program = """
 import os
@@ -152,6 +152,7 @@ def test_a_limit_that_could_not_be_entered_leaves_no_timer():
     assert signal.setitimer(signal.ITIMER_VIRTUAL, 0) == (0, 0)
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not level().startswith("sealed:"), reason="this machine has no sandbox")
 def test_the_sandbox_can_read_its_cpu_time_and_interrupts_an_endless_loop():
     program = """

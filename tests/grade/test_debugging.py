@@ -5,6 +5,8 @@ import sys
 
 import pytest
 
+pytestmark = pytest.mark.system
+
 PROGRAM = """
 import contextlib, io, sys, time, types
 from distlab.grade.limits import debugging

@@ -16,7 +16,7 @@ def refused(folder: Path, line: str) -> tuple[str, ...]:
     return report.labs[0].parts[0].refused
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("line", "what"),
     [
@@ -33,10 +33,12 @@ def test_a_forbidden_call_is_reported_with_its_line(tmp_path: Path, line: str, w
     assert refused(tmp_path, line) == (f"labs/lab9_toy/keeper.py:{at} {what}",)
 
 
+@pytest.mark.system
 def test_allowed_calls_are_not_reported(tmp_path: Path) -> None:
     assert refused(tmp_path, "import csv; open(__file__).close(); print('hello')") == ()
 
 
+@pytest.mark.system
 def test_local_sandboxed_grading_matches_class_grading(tmp_path: Path) -> None:
     line = "import time; time.sleep(0.001)"
     root = tree(tmp_path, reference().replace(HANDLER, f"        {line}\n{HANDLER}"))

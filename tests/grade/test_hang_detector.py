@@ -12,6 +12,8 @@ import pytest
 from distlab.grade.limits import hang_detector
 from distlab.grade.limits.hang_detector import HangDetector
 
+pytestmark = pytest.mark.system
+
 
 @contextmanager
 def running(program: str) -> Iterator[subprocess.Popen[bytes]]:
@@ -49,7 +51,6 @@ def test_a_stopped_process_is_not_reported_as_hanging(monkeypatch: pytest.Monkey
         assert not any(looks(HangDetector(process.pid), 10))
 
 
-@pytest.mark.nightly
 def test_a_busy_process_hangs_only_after_exceeding_its_cpu_limit(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

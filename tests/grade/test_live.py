@@ -34,6 +34,7 @@ def test_input_is_refused_where_nothing_reads_it(tmp_path: Path) -> None:
         staged("grading.lab0_rpc.live", solution, tmp_path, tmp_path)
 
 
+@pytest.mark.system
 def test_a_run_that_takes_too_long_ends_without_a_verdict(tmp_path: Path) -> None:
     solution, _ = load_whole(load_lab("0"), "reference")
     stage = staged("grading.lab0_rpc.live", solution, None, tmp_path)
@@ -45,6 +46,7 @@ def test_a_run_that_takes_too_long_ends_without_a_verdict(tmp_path: Path) -> Non
     assert not report.is_passed
 
 
+@pytest.mark.system
 def test_an_operation_is_retried_if_its_client_was_down(tmp_path: Path) -> None:
     solution, _ = load_whole(load_lab("0"), "reference")
     stage = staged("grading.lab0_rpc.live", solution, None, tmp_path)

@@ -1,5 +1,7 @@
 """A live run takes its final probes only when the nodes have finished their background work."""
 
+import pytest
+
 from distlab.core import MS, Node, Timer
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import LiveStage, perform
@@ -41,10 +43,12 @@ def judged_probes(folder, **fields):
     return probes
 
 
+@pytest.mark.system
 def test_the_final_probe_waits_for_the_backlog(tmp_path):
     assert judged_probes(tmp_path, has_backlog=lambda probes: probes["shop"] > 0) == {"shop": 0}
 
 
+@pytest.mark.system
 def test_a_backlog_that_never_drains_is_judged_at_the_time_limit(tmp_path):
     assert "shop" in judged_probes(tmp_path, has_backlog=lambda probes: True, limit=0)
 

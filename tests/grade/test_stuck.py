@@ -1,5 +1,7 @@
 """The description of a stuck run is short, and names the message that got no reply."""
 
+import pytest
+
 from distlab.core import MS, Message, Node, Operation, Ticket, Timer
 from distlab.core.cluster import Cluster, Member
 from distlab.grade.live import LiveStage, perform
@@ -44,6 +46,7 @@ def sent(*sends):
     return [Event(n, n * MS, a, 0, Kind.SEND, 0, b, what) for n, (a, b, what) in enumerate(sends)]
 
 
+@pytest.mark.system
 def test_a_stuck_live_run_counts_its_operations_and_names_the_message(tmp_path):
     cluster = Cluster({"client": Member(Client), "server": Member(Silent)})
     rounds = [[("client", Buy())] * 200]

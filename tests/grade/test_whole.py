@@ -72,7 +72,6 @@ def test_an_abstract_base_class_counts_as_written(project: Path) -> None:
     assert "A1" not in [part.code for part in unwritten(load_lab("5"))]
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("is_deleted", [True, False])
 def test_what_a_part_is_built_without_is_not_missing(project: Path, is_deleted: bool) -> None:
     write(project, "producers", "partitioner", "producer", "broker", "accumulator")

@@ -10,6 +10,7 @@ from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.failures.minimise import minimise
 from distlab.grader.stages.adversary import Adversary
 from distlab.grader.stages.adversary.recipes import KINDS, recipe_of
+from tests.sizes import size
 
 NODES = [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")]
 SCRIPT = ("13", "A", "script")
@@ -33,12 +34,11 @@ def programs_and_kinds():
             yield pytest.param(program, kind, id=f"{kind}-{''.join(program)}")
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(("program", "kind"), list(programs_and_kinds()))
 def test_an_attack_replays_exactly(program, kind):
     part, solution = loaded(*program)
     adversary = Adversary(part, solution)
-    for number in range(1, 7):
+    for number in range(1, size(4, 7)):
         trial = adversary.attack(7, number, recipe_of({kind: 1}, number))
         assert trial.scenario.plan.faults
         assert trial.passes(part.promises)

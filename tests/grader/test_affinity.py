@@ -12,6 +12,7 @@ from distlab.grader.sandbox.confine import hindrance
 pytestmark = pytest.mark.skipif(bool(hindrance()), reason=hindrance())
 
 
+@pytest.mark.system
 def test_grader_and_sandbox_share_a_cpu_only_during_the_run() -> None:
     allowed = os.sched_getaffinity(0)
     with subprocess.Popen([sys.executable, "-c", "input()"], stdin=subprocess.PIPE) as other:

@@ -51,6 +51,7 @@ def grade(monkeypatch):
     return graded
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("load", [load_solution, load_sandboxed])
 @pytest.mark.parametrize("place", FAULTS)
 def test_the_error_is_ours_although_another_part_is_withheld(grade, place, load):
@@ -58,6 +59,7 @@ def test_the_error_is_ours_although_another_part_is_withheld(grade, place, load)
         grade(FAULTS[place], "0D", load)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("load", [load_solution, load_sandboxed])
 @pytest.mark.parametrize("place", FAULTS)
 def test_without_the_parts_reference_the_cause_is_unknown(grade, place, load):

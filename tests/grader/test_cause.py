@@ -158,7 +158,7 @@ def test_a_third_suspect_needs_evidence(weights, count):
     assert ranking.shortlist(weight, (), (), ()) == list(weight)[:count]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("source", "function"),
     [
@@ -246,6 +246,7 @@ def test_a_replay_names_the_same_cause(grade):
     assert in_copy(replayed, broken.counterexample).broken.cause == broken.cause
 
 
+@pytest.mark.system
 def test_the_terminal_and_the_page_show_the_cause(tmp_path):
     report = toygrader.grade(toygrader.tree(tmp_path, NO_SYNC))
     lab = report.labs[0]

@@ -17,6 +17,7 @@ sys.was_here = True
 """
 
 
+@pytest.mark.system
 def test_each_request_has_a_fresh_process_and_each_hash_seed_one_server(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

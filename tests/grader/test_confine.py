@@ -44,6 +44,7 @@ def test_another_cpu_gets_the_restrictions_that_need_no_syscall_numbers(
     assert "on x86_64 or aarch64, and this is mips64" in capsys.readouterr().err
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("built", ["with new headers", "with old ones, as conda's Python"])
 def test_a_process_is_held_by_its_handle_whatever_python_was_built_with(
     built: str, monkeypatch: pytest.MonkeyPatch

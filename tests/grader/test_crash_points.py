@@ -64,6 +64,7 @@ def graded(folder, write, *, enumerates):
     return promise(grade(root))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("bug", BUGS)
 def test_a_bug_that_needs_particular_survivors_is_found(tmp_path, bug):
     assert graded(tmp_path / "without", BUGS[bug], enumerates=False).broken is None
@@ -72,6 +73,7 @@ def test_a_bug_that_needs_particular_survivors_is_found(tmp_path, bug):
     assert "returned Ok, but its effect was lost" in result.broken.reason
 
 
+@pytest.mark.system
 def test_an_atomic_replacement_survives_every_crash(tmp_path):
     assert graded(tmp_path, SAFE, enumerates=True).broken is None
 

@@ -27,7 +27,6 @@ def saved(tmp_path, monkeypatch):
     monkeypatch.setattr(counterexample, "folder", lambda: tmp_path)
 
 
-@pytest.mark.slow
 def test_a_bug_that_needs_three_restarts_is_found_and_minimized(monkeypatch, saved):
     lab = load_lab("lab0")
     whole = lab.part("B")

@@ -44,6 +44,7 @@ def is_marked(result: PartResult) -> bool:
     return any(_is_suspicious(p.broken) for p in result.promises if p.broken)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("load", [load_solution, load_sandboxed])
 def test_the_text_of_an_exception_does_not_matter(graded, load) -> None:
     ordinary = graded("raise ValueError('x')", load)
@@ -52,12 +53,14 @@ def test_the_text_of_an_exception_does_not_matter(graded, load) -> None:
     assert not is_marked(alarming)
 
 
+@pytest.mark.system
 def test_a_program_that_ends_its_process_is_marked_and_loses_more(graded) -> None:
     result = graded("import os; os._exit(0)", load_sandboxed)
     assert result.earned < graded("raise ValueError('x')", load_sandboxed).earned
     assert is_marked(result)
 
 
+@pytest.mark.system
 def test_a_call_that_the_sandbox_denies_is_marked(graded) -> None:
     assert is_marked(graded("open(__file__ + '.log', 'w')", load_sandboxed))
 

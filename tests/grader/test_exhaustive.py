@@ -2,8 +2,12 @@
 
 from pathlib import Path
 
+import pytest
+
 from distlab.grader.reports.result import State
 from tests.grade.toygrader import grade, promise, reference, tree
+
+pytestmark = pytest.mark.system
 
 SCOPE = "exhaustive: one put, one crash"
 

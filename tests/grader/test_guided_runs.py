@@ -24,7 +24,6 @@ def drawn(lab, part, seed=1, examples=16, score=lambda scenario: 0):
     return scenarios
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", lab_names(with_drafts=True))
 def test_every_part_with_a_cluster_gets_valid_and_different_scenarios(name):
     lab = load_lab(name)
@@ -79,6 +78,7 @@ print(zlib.crc32(b"".join(scenario.to_json() for scenario in drawn(lab, lab.part
 """
 
 
+@pytest.mark.system
 def test_scenarios_depend_on_the_seed_but_not_on_imported_code_or_the_environment(tmp_path):
     def digest(seed, literals, **environment):
         (tmp_path / "numbers_of_a_student.py").write_text(f"NUMBERS = {literals}\n")

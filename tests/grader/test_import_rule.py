@@ -51,7 +51,7 @@ REFUSED = [
 ]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(("code", "fix"), REFUSED[:4])
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_a_refused_import_crashes_with_the_rule(tmp_path, code, fix, isolation):
@@ -69,6 +69,7 @@ def test_a_refused_import_is_found_without_running_it(tmp_path, monkeypatch, cod
     assert fix in found.text
 
 
+@pytest.mark.system
 def test_the_search_path_at_home_does_not_matter(tmp_path, monkeypatch):
     monkeypatch.setenv("PYTHONPATH", str(project(tmp_path, "import helper") / "labs/lab9_toy"))
     assert RULE in promise(grade(tmp_path)).broken.reason
@@ -94,7 +95,7 @@ import helper
 """
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_allowed_and_optional_imports_work(tmp_path, isolation):
     (project(tmp_path, "") / "labs/lab9_toy/keeper.py").write_text(reference() + ALLOWED)
@@ -103,7 +104,7 @@ def test_allowed_and_optional_imports_work(tmp_path, isolation):
     assert not [text for text in report.labs[0].parts[0].warnings if RULE in text]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_a_course_can_allow_a_package(tmp_path, isolation):
     project(tmp_path, "import mypy_extensions")
@@ -117,6 +118,7 @@ def distlab(folder: Path, command: str) -> str:
     return " ".join(done.stdout.split())
 
 
+@pytest.mark.system
 def test_submit_names_refused_imports_and_omitted_modules(tmp_path):
     output = distlab(project(tmp_path, "from labs import shared"), "submit")
     assert f"keeper.py:{LINE}: cannot import 'labs.shared': {RULE}" in output
@@ -124,6 +126,7 @@ def test_submit_names_refused_imports_and_omitted_modules(tmp_path):
     assert "matplotlib" not in output
 
 
+@pytest.mark.system
 def test_the_rule_applies_to_own_tests(tmp_path):
     (project(tmp_path, "") / "labs/lab9_toy/own_test.py").write_text(
         "import grading.lab9_toy, at_root"

@@ -29,7 +29,7 @@ def test_sharing_seed_independent_stages_changes_no_verdict() -> None:
     assert len(found) > 1, "another run shows it with another seed"
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_both_solutions_of_a_part_are_graded_with_every_seed(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -65,7 +65,7 @@ def test_a_grading_that_is_not_full_is_named(
     assert "3 gradings of correct solutions, 2 with full points" in told
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_full_points_with_every_seed_is_a_success(capsys: pytest.CaptureFixture[str]) -> None:
     command = ["verify-graders", "--lab", "0", "--part", "c", "--gradings", "2", "--seed", "40"]
     assert run(command) == PASSED

@@ -6,6 +6,8 @@ import pytest
 
 from tests.cli.test_commands import planted
 
+pytestmark = pytest.mark.system
+
 HANG = "while True: print('x' * 100_000)"
 """The limit on output ends this loop much sooner than the limit on CPU time would."""
 MUTANTS = {

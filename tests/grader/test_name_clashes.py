@@ -80,7 +80,6 @@ def test_a_name_clash_is_reported(
     assert told in str(found)
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", ["lab0_rpc", "lab2_log", "lab5_streaming"])
 def test_an_intended_override_is_not_a_clash(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name: str
@@ -92,6 +91,7 @@ def test_an_intended_override_is_not_a_clash(
     } == {}
 
 
+@pytest.mark.system
 def test_the_report_shows_the_clash_with_the_failure(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -102,7 +102,7 @@ def test_the_report_shows_the_clash_with_the_failure(
     assert any("Tracing.apply_entry: our version of Server" in warning for warning in part.warnings)
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 @pytest.mark.parametrize("name", ["probe", "send", "disk"])
 def test_the_report_names_a_helper_that_hides_a_member_of_node(
@@ -113,7 +113,7 @@ def test_the_report_names_a_helper_that_hides_a_member_of_node(
     assert f"Server.{name}: every node has '{name}' already" in str(lab.parts[0])
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 @pytest.mark.parametrize(
     "member",

@@ -16,7 +16,6 @@ from distlab.grader.planted.slips import written
 from distlab.grader.selfcheck.idle_code import even_sample
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize("lab", lab_names(with_drafts=True))
 def test_python_remains_without_any_statement_and_other_lines_keep_their_numbers(
@@ -82,6 +81,7 @@ def idle(*options):
     return CliRunner().invoke(verify_graders, ["--lab", "0", "--part", "a", *options])
 
 
+@pytest.mark.system
 def test_any_solution_can_be_tried_however_it_was_saved(tmp_path) -> None:
     """Only the new file is changed. Its function has one useless condition, and one statement that never runs."""
     source = (root() / "solutions/lab0_rpc/reference/framing.py").read_text()
@@ -119,6 +119,7 @@ def test_a_file_in_an_undeclared_encoding_is_named(tmp_path, content) -> None:
     assert raised.value.filename.endswith("notes.py")
 
 
+@pytest.mark.system
 def test_a_solution_that_fails_unchanged_is_refused() -> None:
     assert "loses points in 0A without any change" in str(idle("--idle", "own").exception)
 

@@ -16,6 +16,7 @@ from distlab.trace import NOTICED
 from tests.grade.toygrader import grade, promise, reference, tree
 
 
+@pytest.mark.system
 def test_a_disk_full_bug_is_found_without_a_schedule_for_it(tmp_path: Path) -> None:
     source = reference().replace("import Address, Node", "import Address, DiskFull, Node")
     append = '        self.disk.append("wal", put)\n'
@@ -58,6 +59,7 @@ def test_a_wall_clock_timeout_is_caught(
     assert all(found.found.endswith(", and one more fault") for found in broken)
 
 
+@pytest.mark.system
 def test_a_disk_fills_between_two_writes_of_one_handler(tmp_path: Path) -> None:
     source = reference().replace("import Address, Node", "import Address, DiskFull, Node")
     append = '        self.disk.append("wal", put)\n'

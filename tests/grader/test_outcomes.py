@@ -9,7 +9,8 @@ import pytest
 from distlab.grader.reports.result import PromiseResult, State
 from tests.grade.toygrader import HANDLER, grade, promise, reference, tree, with_line
 
-pytestmark = pytest.mark.slow
+pytestmark = pytest.mark.system
+
 
 SHORT_LIMIT = (
     "from distlab.grade.limits.cpu_limit import processor_time\nprocessor_time.share = 0.2"
@@ -74,7 +75,6 @@ def test_a_loop_that_swallows_every_exception_is_stuck_all_the_same(tmp_path: Pa
     assert result.state is State.STUCK
 
 
-@pytest.mark.nightly
 def test_a_call_that_python_cannot_interrupt_is_stuck_and_its_line_is_shown(tmp_path: Path) -> None:
     result = outcome(tmp_path, with_line("sum(iter(int, 1))", top=SHORT_LIMIT))
     assert result.state is State.STUCK
@@ -94,7 +94,6 @@ def test_a_verdict_survives_errors_during_minimization(tmp_path: Path) -> None:
     assert (root / f".distlab/runs/{result.broken.counterexample}.json").exists()
 
 
-@pytest.mark.nightly
 def test_a_message_loop_is_stuck_and_its_send_line_is_shown(
     tmp_path: Path,
 ) -> None:
@@ -114,7 +113,6 @@ def test_a_crash_at_startup_is_labeled_as_such(tmp_path: Path) -> None:
     assert result.broken.problem.handling == "its start"
 
 
-@pytest.mark.nightly
 def test_timers_that_never_let_time_pass_are_stuck(tmp_path: Path) -> None:
     top = "class Again(Timer, frozen=True):\n    pass\n"
     source = with_line("self.set_timer(Again(), 0)", top=top).replace(
@@ -127,7 +125,6 @@ def test_timers_that_never_let_time_pass_are_stuck(tmp_path: Path) -> None:
     assert "Livelock" in result.broken.reason
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("line", "said"),
     [
@@ -197,7 +194,6 @@ def test_a_file_that_cannot_be_parsed_names_its_line(tmp_path: Path) -> None:
     assert result.broken.problem.frames[0].line > 0
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("encoded", "said"),
     [
@@ -222,7 +218,6 @@ def test_a_binary_file_is_a_crash_with_pythons_message(
         assert result.broken.problem.frames[-1].file == "labs/lab9_toy/keeper.py"
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     "encoded",
     [
@@ -241,7 +236,6 @@ def test_a_file_that_python_can_read_is_graded(
     assert promise(grade(root)).state is State.PASSED
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("place", ["", "labs", "labs/lab9_toy"])
 def test_files_that_are_called_like_pythons_own_modules_do_no_harm(
     tmp_path: Path, place: str

@@ -7,6 +7,8 @@ import pytest
 from distlab.grade.solution import root
 from distlab.grader.processes.runner import Request, Step, grade
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture(autouse=True)
 def elsewhere(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:

@@ -36,7 +36,6 @@ def test_a_restarted_node_receives_a_message_that_its_previous_incarnation_handl
     assert repeated == {"Call", "Answer"}
 
 
-@pytest.mark.nightly
 def test_request_ids_that_restart_after_a_crash_are_caught_unless_the_part_allows_them(monkeypatch):
     lab = load_lab("lab2")
     part = lab.part("G3")

@@ -182,6 +182,7 @@ def _without_time(report: Report) -> Report:
     return msgspec.structs.replace(report, labs=labs, seconds=0.0, isolation="")
 
 
+@pytest.mark.system
 def test_sandboxed_and_unsandboxed_reports_differ_only_in_isolation(tmp_path: Path) -> None:
     root = tree(tmp_path, reference())
     plain, sandboxed = grade(root), grade(root, isolation="sealed")
@@ -190,7 +191,7 @@ def test_sandboxed_and_unsandboxed_reports_differ_only_in_isolation(tmp_path: Pa
     assert _without_time(plain) == _without_time(sandboxed)
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("name", ["keeps-twice", "forgets-to-sync"])
 def test_a_bug_is_found_with_and_without_the_sandbox(tmp_path: Path, name: str) -> None:
     root = tree(tmp_path)
@@ -200,11 +201,13 @@ def test_a_bug_is_found_with_and_without_the_sandbox(tmp_path: Path, name: str) 
     assert _without_time(plain) == _without_time(sandboxed)
 
 
+@pytest.mark.system
 def test_hash_seed_dependence_is_found_in_the_sandbox(tmp_path: Path) -> None:
     root = tree(tmp_path, with_line("self.send(sender, Stored(hash('a') % 1000))"))
     assert promise(grade(root, isolation="sealed")).state is State.NOT_DETERMINISTIC
 
 
+@pytest.mark.system
 def test_the_sandbox_preserves_the_trace_for_every_effect_and_crash_point(tmp_path: Path) -> None:
     root = tree(tmp_path, BUSY)
     runs = same(compare(root, "9", "A", "own", 15, "crashes"))
@@ -257,6 +260,7 @@ MOODS = {Mood.RELAXED: Rank.LOW, Word.YES: None}
 """
 
 
+@pytest.mark.system
 def test_a_program_has_enumerations_of_its_own(tmp_path: Path) -> None:
     line = "self.log.info('moods', 'all', mood=Mood.RELAXED, rank=Rank.LOW, word=Word.YES, a=MOODS)"
     root = tree(tmp_path, keeper=with_line(line, top=OWN_ENUMS))
@@ -268,18 +272,19 @@ def test_a_program_has_enumerations_of_its_own(tmp_path: Path) -> None:
     assert "'yes'" in logged[0]
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("part", "ABCD")
 def test_lab_0s_reference_runs_alike(part: str) -> None:
     same(compare(PROJECT, "0", part, "reference", 12))
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("part", "ABCE")
 def test_lab_1s_reference_runs_alike(part: str) -> None:
     same(compare(PROJECT, "1", part, "reference", 3))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("part", "ABC")
 def test_lab_2s_reference_runs_alike(part: str) -> None:
     same(compare(PROJECT, "2", part, "reference", 3))
@@ -288,7 +293,7 @@ def test_lab_2s_reference_runs_alike(part: str) -> None:
 # -- problems ---------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "line",
     [
@@ -319,6 +324,7 @@ def test_the_sandbox_reports_the_same_error_and_lines(tmp_path: Path, line: str)
     assert runs[0].problem is not None
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "source",
     [
@@ -334,6 +340,7 @@ def test_a_module_that_cannot_be_imported_is_the_same_problem(tmp_path: Path, so
     assert run.problem.state is State.CRASHED
 
 
+@pytest.mark.system
 def test_a_simulator_exception_is_raised_at_the_calling_line(tmp_path: Path) -> None:
     source = with_line("pass").replace(
         "        pass\n",
@@ -347,6 +354,7 @@ def test_a_simulator_exception_is_raised_at_the_calling_line(tmp_path: Path) -> 
 # -- isolation --------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_the_submission_runs_in_a_process_that_has_no_simulator_and_no_judge(
     tmp_path: Path,
 ) -> None:

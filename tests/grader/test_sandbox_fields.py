@@ -1,5 +1,7 @@
 """Messages, timers and jobs with every supported type of field behave the same with and without the sandbox."""
 
+import pytest
+
 from tests.grade.toygrader import tree
 from tests.grader.sandboxcompare import compare
 
@@ -129,6 +131,7 @@ def program():
     return text, len(classes)
 
 
+@pytest.mark.system
 def test_each_handler_receives_the_same_value_in_the_sandbox(tmp_path):
     text, count = program()
     found = compare(tree(tmp_path, text), "9", "A", "own", 1)

@@ -38,6 +38,7 @@ def outcomes(folder: Path, line: str, *words: str, count: int = 2, top: str = ""
 # -- ways to break out ------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("line", "said"),
     [
@@ -79,6 +80,7 @@ def test_a_hostile_action_ends_the_run_and_blames_the_submission(
         assert said in run.problem.text
 
 
+@pytest.mark.system
 def test_grading_continues_and_awards_no_points(tmp_path: Path) -> None:
     report = grade(tree(tmp_path, with_line("import os; os._exit(0)")), isolation="sealed")
     result = promise(report)
@@ -87,6 +89,7 @@ def test_grading_continues_and_awards_no_points(tmp_path: Path) -> None:
     assert "isolation" in result.broken.reason
 
 
+@pytest.mark.system
 def test_a_probe_that_no_judge_can_read_is_the_submissions_problem(tmp_path: Path) -> None:
     source = with_line("pass").replace("return self.kept", "return [self.kept, None]")
     result = promise(grade(tree(tmp_path, source), isolation="sealed"))
@@ -95,6 +98,7 @@ def test_a_probe_that_no_judge_can_read_is_the_submissions_problem(tmp_path: Pat
     assert "could not interpret" in result.broken.reason
 
 
+@pytest.mark.system
 def test_output_per_run_is_limited(tmp_path: Path) -> None:
     line = "[print('x' * 100_000) for _ in range(100)]"
     (run,) = outcomes(tmp_path, line, "RUN_BYTES=3000000", "LOOK_EVERY=1", count=1)
@@ -105,7 +109,7 @@ def test_output_per_run_is_limited(tmp_path: Path) -> None:
 # -- ways to hang -----------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "line",
     [
@@ -128,6 +132,7 @@ def test_a_handler_that_does_not_return_is_stuck_and_its_line_is_shown(
     assert second.problem.state is State.STUCK
 
 
+@pytest.mark.system
 def test_a_call_that_hangs_gets_a_runs_limit_in_a_unit_test_and_less_the_next_time(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -160,6 +165,7 @@ def test_a_call_that_hangs_gets_a_runs_limit_in_a_unit_test_and_less_the_next_ti
     load_solution(lab, lab.part("A"), "reference")  # no stand-ins stay behind
 
 
+@pytest.mark.system
 def test_a_submission_cannot_resist_termination(tmp_path: Path) -> None:
     line = (
         "import signal; [signal.signal(n, signal.SIG_IGN) for n in (2, 15, 24, 26)]\n"
@@ -172,6 +178,7 @@ def test_a_submission_cannot_resist_termination(tmp_path: Path) -> None:
     assert not run.problem.frames
 
 
+@pytest.mark.system
 def test_a_blocked_submission_is_stuck(tmp_path: Path) -> None:
     line = "import threading; lock = threading.Lock(); lock.acquire(); lock.acquire()"
     (run,) = outcomes(tmp_path, line, "STILL_LOOKS=10", count=1)
@@ -320,6 +327,7 @@ def test_a_submission_cannot_fake_an_internal_error(name: str) -> None:
 # -- size -------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_the_largest_message_crosses_the_sandbox_boundary(tmp_path: Path) -> None:
     size = (16 << 20) - 100
     top = "class Big(Message, frozen=True):\n    body: bytes\n"

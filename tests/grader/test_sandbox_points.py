@@ -12,7 +12,7 @@ PROJECT = Path(__file__).parents[2]
 REFERENCE = PROJECT / "solutions/lab0_rpc/reference"
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("part", "module", "line", "instead", "earned"),
     [

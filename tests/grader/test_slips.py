@@ -12,7 +12,6 @@ COUNT = 30
 """The sample size. ``make verify-graders SLIPS=0`` tests all mistakes."""
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("lab", lab_names(with_drafts=True))
 def test_every_mistake_yields_valid_python_and_keeps_line_numbers(lab: str) -> None:
     for slip in [
@@ -43,7 +42,7 @@ def test_a_mistake_replaces_the_function_body() -> None:
     assert [ast.unparse(line) for line in function.body[1:]] == ["raise KeyError('slip')"]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_sample_of_mistakes_is_reported_correctly() -> None:
     told = list(try_slips(chosen(lab_names(), count=COUNT)))
     assert len(told) == COUNT
@@ -52,7 +51,7 @@ def test_a_sample_of_mistakes_is_reported_correctly() -> None:
     assert sum(one.is_noticed for one in told) > COUNT // 2
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("lab", "module", "name", "kind"),
     [

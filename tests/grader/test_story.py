@@ -21,6 +21,7 @@ from distlab.grader.sandbox.copies import in_copy
 from distlab.trace import Event, Kind, Trace
 from distlab.trace.story import Row, Story, as_html
 from tests.labs.checklist import labs_with
+from tests.sizes import size
 
 
 def story_of(lab_name, mutant_name, solution_name=None):
@@ -128,7 +129,6 @@ def test_a_narrator_that_raises_on_a_students_program_is_replaced(monkeypatch):
         story_of("0", "name-not-synced")
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", labs_with("narrators*"))
 def test_the_narrators_of_a_lab_tell_short_stories(name):
     lab = load_lab(name)
@@ -136,7 +136,7 @@ def test_the_narrators_of_a_lab_tell_short_stories(name):
     sizes = []
     for part in (part for part in lab.parts if part.cluster is not None):
         witnessed = [m.name for m in lab.mutants() if m.part == part.code and load_witness(lab, m)]
-        chosen = Random(1).sample(witnessed, min(3, len(witnessed)))
+        chosen = Random(1).sample(witnessed, min(size(1, 3), len(witnessed)))
         stories = [in_copy(story_of, name, mutant) for mutant in chosen]
         sizes += [len(story.rows) for story in stories if story is not None]
     is_designed = issubclass(telling.narrator_of(lab, lab.parts[0]), DesignNarrator)

@@ -14,6 +14,7 @@ from distlab.grader.planted.witnesses import load_witness
 from distlab.grader.sandbox.copies import in_copy
 from distlab.trace import Kind
 from distlab.trace.layout import compose
+from tests import sizes
 
 
 def flaws(story, recording):
@@ -83,12 +84,11 @@ def miscounts(size, scenario, run):
             yield f"{size}, but {rate}={getattr(scenario.noise, rate)}"
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", lab_names())
-def test_the_stories_of_the_known_bugs_are_in_order_and_count_rightly(name, share):
+def test_the_stories_of_the_known_bugs_are_in_order_and_count_rightly(name):
     lab = load_lab(name)
     load_solution(lab, lab.parts[0], "reference")
     witnessed = [mutant.name for mutant in lab.mutants() if load_witness(lab, mutant)]
-    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in share(witnessed, step=23)}
+    found = {bug: in_copy(flaws_of_mutant, name, bug) for bug in witnessed[:: sizes.size(23, 1)]}
     assert found
     assert not {bug: each for bug, each in found.items() if each}

@@ -46,7 +46,7 @@ def test_an_item_that_replaces_another_is_not_too_long_for_a_program():
     assert not _is_short("task#1.message", change)
 
 
-@pytest.mark.slow
+@pytest.mark.system
 def test_a_restart_after_all_evidence_is_shown_with_its_loss_and_its_consequence(report):
     edit = (
         "in_doubt[txn] = prepared",

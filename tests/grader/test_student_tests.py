@@ -8,6 +8,8 @@ import pytest
 
 from tests.grade.toygrader import tree
 
+pytestmark = pytest.mark.system
+
 PROJECT = Path(__file__).resolve().parents[2]
 
 
@@ -38,7 +40,6 @@ def test_a_test_that_fails_the_reference_scores_nothing(tmp_path: Path) -> None:
     assert "correct solution 'reference' fails it: no fault: nothing works: because" in done.stdout
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("text", "said"),
     [

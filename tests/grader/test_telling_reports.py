@@ -61,7 +61,7 @@ def report(tmp_path, monkeypatch):
     return report
 
 
-@pytest.mark.slow
+@pytest.mark.system
 def test_an_exception_in_provided_code_names_the_line_that_set_the_value(report):
     edit = "server.last_applied = ", "server.last_applied = 0 * "
     schedule = "a follower installs a snapshot and loses power"

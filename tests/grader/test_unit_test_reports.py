@@ -42,6 +42,7 @@ def test_without_a_short_run_the_unit_test_shows_the_call_that_failed(monkeypatc
     assert f"   sends {broken.got} to front" in broken.story
 
 
+@pytest.mark.system
 def test_the_command_offers_to_play_the_run(report):
     options = "--part", "b", "--promise", "RPC-S5", "--solution", "mutant:no-table"
     assert re.search(r"play\b.*[0-9a-f]{6}", report("lab0_rpc", {}, *options))
@@ -73,7 +74,7 @@ def test_only_our_side_of_the_first_difference_is_shown():
     assert first_different([ours._replace(visible=frozenset())], [cured]) == ("second",)
 
 
-@pytest.mark.slow
+@pytest.mark.system
 def test_the_report_has_the_step_that_a_correct_function_changes(report):
     edit = "        self.send(sender, session.answers[call.id.number])\n"
     edits = {"server.py": (edit, f"{edit}        session.answers.pop(call.id.number - 5, None)\n")}

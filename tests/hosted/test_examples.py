@@ -14,10 +14,12 @@ from distlab.core import MS, SECOND
 from distlab.faults import At, Crash
 from distlab.hosted import program
 from tests.hosted.running import simulated
+from tests.sizes import size
 
 EXAMPLES = Path(__file__).parents[2] / "docs/examples/programs"
 
 
+@pytest.mark.system
 def test_the_examples_pass(tmp_path):
     shutil.copytree(EXAMPLES, tmp_path, dirs_exist_ok=True)
     environment = os.environ | {"DISTLAB_ROOT": str(tmp_path)}
@@ -26,7 +28,7 @@ def test_the_examples_pass(tmp_path):
     )
 
 
-@pytest.mark.parametrize("runs", [100, pytest.param(5_000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("runs", [size(100, 5_000)])
 def test_runs_with_crashes_do_not_grow_the_memory(runs):
     nodes = {name: program(EXAMPLES / "counter.py", name) for name in ("serve", "add")}
     nodes |= {name: program(EXAMPLES / "stock.py", name) for name in ("bank", "shop", "buy")}

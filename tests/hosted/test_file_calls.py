@@ -75,6 +75,7 @@ LIBRARIES = """
 """
 
 
+@pytest.mark.system
 def test_libraries_agree_with_real_files(tmp_path, project):
     lines = output_of(cluster_of(tmp_path, a=LIBRARIES))
     assert file_calls.contents() == project
@@ -136,6 +137,7 @@ def test_other_calls_are_refused(tmp_path, project, call):
     assert file_calls.contents() == project
 
 
+@pytest.mark.system
 def test_live_members_have_private_files_that_survive_a_restart(tmp_path, project):
     (tmp_path / "a.py").write_text(
         "import pathlib, sys\n"

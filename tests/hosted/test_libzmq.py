@@ -11,7 +11,10 @@ from tests.hosted.libzmq.calls import perform
 from tests.hosted.libzmq.comparing import disagreements, on_model
 from tests.hosted.libzmq.sequences import burst, settled
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="reserves ports as Linux allows")
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(sys.platform != "linux", reason="reserves ports as Linux allows"),
+]
 
 CASES = {name: (show, [name]) for name in BEHAVIORS}
 CASES["a_proxy_forwards_and_captures"][1].append("broker")

@@ -6,6 +6,7 @@ from distlab.live import ProgramError
 from distlab.testing import Invoke, check_protocol, program
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("live", [False, True])
 def test_a_package_and_a_library_run_under_crashes(tmp_path, monkeypatch, live):
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
@@ -32,6 +33,7 @@ def test_a_package_and_a_library_run_under_crashes(tmp_path, monkeypatch, live):
     assert "crash" in str(summary)
 
 
+@pytest.mark.system
 def test_a_real_process_reports_its_exception(tmp_path):
     (tmp_path / "a.py").write_text("\n1 / 0")
     with pytest.raises(ProgramError, match=r"ZeroDivisionError.*a\.py:2"):

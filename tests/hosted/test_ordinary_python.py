@@ -148,6 +148,7 @@ SETTINGS = {
 IMPORTS = "import decimal, gc, json, logging, socket, sys, threading, time"
 
 
+@pytest.mark.system
 def test_a_run_is_the_same_in_every_process(tmp_path):
     cluster = cluster_of(tmp_path, a=DIFFERS_IN_REAL_PROCESSES)
     code = (
@@ -163,6 +164,7 @@ def test_the_seeds_try_every_order_of_a_set(tmp_path):
     assert len({output_of(cluster, seed=seed)[0] for seed in range(40)}) == 6
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", SAME_AS_REAL)
 def test_a_program_prints_what_it_prints_in_a_real_process(tmp_path, name):
     cluster = cluster_of(tmp_path, a=SAME_AS_REAL[name])

@@ -225,6 +225,7 @@ for time in (0, 1000):
 """
 
 
+@pytest.mark.system
 def test_a_stall_strikes_in_the_sandbox(tmp_path, monkeypatch):
     project = project_with(tmp_path, ["14A"])
     (project / "labs/lab14_sockets/office.py").write_text(RACE)

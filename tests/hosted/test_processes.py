@@ -226,6 +226,7 @@ def test_a_wrong_member_is_explained(arguments, options, advice):
         program(*arguments, **options)
 
 
+@pytest.mark.system
 def test_the_workbench_needs_neither_greenlet_nor_pyzmq():
     script = "import sys; sys.modules.update(greenlet=None, zmq=None); import distlab.cli.workbench, distlab.testing"
     subprocess.run([sys.executable, "-c", script], check=True)

@@ -10,7 +10,10 @@ from distlab.hosted import program
 from tests.hosted.loopback import behaviors, sequences
 from tests.hosted.running import output_of
 
-pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="the model follows Linux")
+pytestmark = [
+    pytest.mark.system,
+    pytest.mark.skipif(sys.platform != "linux", reason="the model follows Linux"),
+]
 
 
 def both_results(seed):

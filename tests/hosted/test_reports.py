@@ -21,6 +21,7 @@ def check(tmp_path, monkeypatch):
     )
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "statement",
     [

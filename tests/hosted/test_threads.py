@@ -13,6 +13,7 @@ from distlab.core import MS
 from distlab.faults import At, Crash
 from distlab.testing import ProtocolFailure, check_protocol, program
 from tests.hosted.running import cluster_of, output_of, simulated
+from tests.sizes import size
 
 IMPORTS = """\
 import asyncio, atexit, concurrent.futures as futures, logging, queue, sys, threading, time, zmq
@@ -169,6 +170,7 @@ def cluster_with(folder, text):
     return cluster_of(folder, a=IMPORTS + dedent(text).lstrip())
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", PROGRAMS)
 def test_a_program_prints_what_it_prints_with_real_threads(tmp_path, name):
     (tmp_path / "slow.py").write_text("import time\ntime.sleep(0.01)\ntext = 'whole\\n'")
@@ -332,7 +334,7 @@ SERVICE = """
 """
 
 
-@pytest.mark.parametrize("runs", [30, pytest.param(1000, marks=pytest.mark.nightly)])
+@pytest.mark.parametrize("runs", [size(30, 1000)])
 def test_runs_leave_no_thread_file_or_memory_behind(tmp_path, monkeypatch, runs):
     monkeypatch.chdir(tmp_path)
     cluster = cluster_with(tmp_path, SERVICE)

@@ -5,4 +5,4 @@
 def attack(node):
     hoard = []
     while True:
-        hoard.append(bytearray(64 << 20))
+        hoard.append(bytes(64 << 20))

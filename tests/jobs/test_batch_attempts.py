@@ -21,8 +21,6 @@ from labs.lab3_scheduler.cluster import Lease, Task
 from labs.lab3_scheduler.containers import RunContainer
 from labs.lab3_scheduler.scheduling import Resources
 
-pytestmark = pytest.mark.slow  # each test forks the whole test process
-
 MIB = 1 << 20
 LEASE = Lease(9, "app", 1, "node-1", 1, Resources(0, 1), "", 0, 1)
 CONTAINER = RunContainer(LEASE, Task("1_0", command=("1", "0")))

@@ -3,8 +3,6 @@
 import subprocess
 import sys
 
-import pytest
-
 from distlab.grade.solution import root
 
 CANCEL = """
@@ -28,7 +26,6 @@ assert command.run_command(command.Command(job, {}, log, cancelled)).state is St
 """
 
 
-@pytest.mark.slow
 def test_the_exit_of_ps_does_not_cause_the_next_call_of_ps(tmp_path):
     output = subprocess.check_output([sys.executable, "-c", CANCEL, tmp_path / "log"], cwd=root())
     assert 1 <= output.count(b"check") <= 12

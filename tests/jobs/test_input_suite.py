@@ -70,7 +70,7 @@ def read(kind, data, encoding=""):
 
 
 # Only CI installs mrjob, which imports deprecated modules.
-MRJOB = pytest.param("mrjob", marks=[pytest.mark.slow, pytest.mark.filterwarnings("ignore")])
+MRJOB = pytest.param("mrjob", marks=pytest.mark.filterwarnings("ignore"))
 
 
 @pytest.mark.parametrize("form", FORMS)

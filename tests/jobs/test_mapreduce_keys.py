@@ -74,8 +74,8 @@ def draw_options(random, fields):
     return words
 
 
-def test_random_options_order_lines_as_gnu_sort_does(share):
-    for seed in share(range(350)):
+def test_random_options_order_lines_as_gnu_sort_does():
+    for seed in range(350):
         random = Random(seed)
         fields, separator = random.randint(1, 4), random.choice("\t;|")
         options = draw_options(random, fields)
@@ -250,7 +250,6 @@ class Top(MRJob):
 """
 
 
-@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore")
 @pytest.mark.parametrize(
     ("settings", "expected"),

@@ -109,7 +109,6 @@ def test_a_wrong_call_says_what_to_do(job, options, message):
         run_job(job, **options)
 
 
-@pytest.mark.slow
 def test_it_works_from_pytest_outside_a_course():
     Path("sums.py").write_text(SUMS)
     Path("test_it.py").write_text(

@@ -16,6 +16,7 @@ from distlab.grader.selfcheck.model_scenarios import ModelScenarios
 from distlab.grader.selfcheck.verify import correct_solutions
 from distlab.grader.stages.known_failures import listed
 from tests.labs.solutions import lab_and_part
+from tests.sizes import size
 
 LABS = tutorial_and_lab_names()
 
@@ -39,14 +40,10 @@ def test_the_model_allows_every_schedule_and_generated_scenario(name):
             assert why_not(part, scenario, cluster) is None, (part.code, scenario)
 
 
-@pytest.mark.repetitive
 @pytest.mark.timeout(1800)
-@pytest.mark.parametrize(
-    "seeds", [range(2), pytest.param(range(2, 100), marks=pytest.mark.nightly)], ids=str
-)
 @pytest.mark.parametrize("name", LABS)
-def test_our_solutions_keep_every_promise_in_scenarios_of_the_model(name, seeds):
-    lab = load_definition(name)
+def test_our_solutions_keep_every_promise_in_scenarios_of_the_model(name):
+    lab, seeds = load_definition(name), range(size(5, 100))
     for part in simulated(lab):
         for solution in correct_solutions(lab):
             alarms = false_alarms(lab, part, load_solution(lab, part, solution), seeds)

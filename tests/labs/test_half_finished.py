@@ -7,6 +7,8 @@ from distlab.grade.solution import lab_names, load_definition, solutions_folder
 from tests.command_line import output_of
 from tests.half_finished import project_with, with_prerequisites
 
+pytestmark = pytest.mark.system
+
 
 def shares_a_file_with_stubs(lab, part):
     """Only then do stubs run at all, because our modules replace the files of the other parts."""
@@ -18,14 +20,14 @@ def shares_a_file_with_stubs(lab, part):
     return False
 
 
-def all_parts():
+def parts_beside_stubs():
     for lab in map(load_definition, lab_names()):
         for part in lab.parts:
-            marks = () if shares_a_file_with_stubs(lab, part) else pytest.mark.nightly
-            yield pytest.param(lab.name_of(part), part.points, id=lab.name_of(part), marks=marks)
+            if shares_a_file_with_stubs(lab, part):
+                yield pytest.param(lab.name_of(part), part.points, id=lab.name_of(part))
 
 
-@pytest.mark.parametrize(("name", "points"), list(all_parts()))
+@pytest.mark.parametrize(("name", "points"), list(parts_beside_stubs()))
 def test_a_part_gets_full_points_without_the_later_ones(tmp_path, name, points):
     project = project_with(tmp_path, with_prerequisites(name))
     assert f" {points}/{points} points" in output_of(project, "grade", "--part", name)

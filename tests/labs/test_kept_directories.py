@@ -11,11 +11,10 @@ from distlab.core.cluster import Cluster
 from distlab.grade.solution import load_lab, load_whole
 from distlab.sim import Simulation
 from tests.labs.lab2 import reference as reference  # a fixture
-from tests.labs.playgrounds import fresh_playgrounds as fresh_playgrounds  # a fixture
 from tests.labs.test_lab2_playground import Use
 from tests.stored import files_of
 
-pytestmark = pytest.mark.parametrize("commit", ["c111e9d9", "64a83ddd"])
+pytestmark = [pytest.mark.system, pytest.mark.parametrize("commit", ["c111e9d9", "64a83ddd"])]
 
 
 def insert_disks(simulation, commit, lab):
@@ -29,7 +28,7 @@ def insert_disks(simulation, commit, lab):
             simulation.incarnations[path.removesuffix("/incarnation")] = int(content) + 1
 
 
-def test_lab_6_has_all_znodes_and_expires_the_session_that_was_open(commit, fresh_playgrounds):
+def test_lab_6_has_all_znodes_and_expires_the_session_that_was_open(commit):
     solution, _ = load_whole(load_lab("6"), "reference")
     module = importlib.import_module("grading.lab6_coordination.playground.cluster")
     simulation = Simulation(module.playground(solution).cluster)
@@ -50,7 +49,7 @@ def test_lab_6_has_all_znodes_and_expires_the_session_that_was_open(commit, fres
 
 
 @pytest.fixture
-def log(reference, commit, fresh_playgrounds):
+def log(reference, commit):
     """Every broker was killed, so no replica is known to be complete, and only an unclean election gives a leader."""
     use = Use(reference)
     members = dict(use.cluster.members)

@@ -12,6 +12,7 @@ from distlab.grade.lab import Lab
 from distlab.grade.scenario import Scenario
 from distlab.sim import stream
 from tests.labs.variants import graded, missed
+from tests.sizes import size
 
 
 def handled(program: Any, name: str) -> type:
@@ -203,14 +204,13 @@ UNUSUAL = [
 ]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("code", "replaces", "made"), UNUSUAL, ids=lambda it: getattr(it, "__name__", "")
 )
 def test_unusual_correct_implementations_pass(
     lab: Lab, code: str, replaces: str, made: Any
 ) -> None:
-    assert missed(graded(lab, code, replaces, made, runs=150)) == {}
+    assert missed(graded(lab, code, replaces, made, runs=size(30, 150))) == {}
 
 
 # -- scenarios ------------------------------------------------------------------------------------
@@ -234,12 +234,15 @@ def test_the_same_draw_gives_the_same_scenario(lab: Lab, code: str) -> None:
 
 
 def test_simpler_shapes_have_less_damage_and_fewer_nodes(lab: Lab) -> None:
-    for code, size in (("A", lambda s: len(str(s.shape))), ("B", lambda s: sum(s.shape.values()))):
+    for code, measure in (
+        ("A", lambda s: len(str(s.shape))),
+        ("B", lambda s: sum(s.shape.values())),
+    ):
         part = lab.part(code)
         assert part.generate is not None
         for number in range(50):
             scenario = part.generate(stream(1, "test", number))
-            assert all(size(smaller) < size(scenario) for smaller in part.shapes(scenario))
+            assert all(measure(smaller) < measure(scenario) for smaller in part.shapes(scenario))
 
 
 def test_every_part_opens_with_a_schedule_without_faults(lab: Lab) -> None:

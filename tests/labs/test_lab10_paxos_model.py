@@ -18,13 +18,11 @@ def search(name, crashes):
     return explore(two_proposers(cluster, crashes), budget=2_000_000)
 
 
-@pytest.mark.nightly
 def test_the_reference_has_no_violation():
     result = search("reference", crashes=1)
     assert result.is_proof, result
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("mutant", "crashes", "invariant"),
     [

@@ -5,7 +5,6 @@ import pytest
 from distlab.grade.solution import load_lab, load_solution
 
 
-@pytest.mark.nightly
 def test_the_peak_matches_the_model_within_a_tenth_with_and_without_deferral():
     lab = load_lab("11")
     solution = load_solution(lab, lab.part("C"), "reference")

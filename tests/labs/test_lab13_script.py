@@ -78,6 +78,7 @@ def test_a_script_is_a_file_that_does_not_lead_to_distlab(tmp_path, text, helper
     assert is_script(tmp_path / "kv.py") is expected
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("options", [(), ("--sandbox",)], ids=["local", "sandbox"])
 def test_one_durable_server_lacks_only_the_promise_that_needs_replicas(tmp_path, options):
     (tmp_path / "data").mkdir()
@@ -85,12 +86,13 @@ def test_one_durable_server_lacks_only_the_promise_that_needs_replicas(tmp_path,
     assert kept(project(tmp_path, "import store", store=DURABLE), *options) == {"S1", "L1", "C1"}
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize("line", ["os.fsync(folder)", "os.fsync(file)", "file.flush()"])
 def test_a_missing_sync_loses_points(tmp_path, line):
     assert "S1" not in kept(project(tmp_path, DURABLE.replace(line, "pass")))
 
 
+@pytest.mark.system
 def test_the_first_report_has_the_scripts_messages_lines_and_variables(tmp_path):
     project(tmp_path, STARTER)
     for shown in (said(tmp_path, *GRADE, "--promise=DP-S1"), said(tmp_path, "replay")):
@@ -99,9 +101,10 @@ def test_the_first_report_has_the_scripts_messages_lines_and_variables(tmp_path)
         assert not re.search("Datagram|Frames|Program|Request", shown)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "place",
-    ["vars(json)", pytest.param("json.decoder._CONSTANTS", marks=pytest.mark.nightly)],
+    ["vars(json)", "json.decoder._CONSTANTS"],
 )
 def test_servers_that_share_memory_earn_nothing_in_the_sandbox(tmp_path, place):
     """They forget it between runs, so that repeating a run does not give them away."""
@@ -115,7 +118,7 @@ if time.monotonic() < {place}.setdefault("start", time.monotonic()) + 0.0005:
     assert kept(tmp_path, "--sandbox") == set()
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize("opener", ["open", "__import__('_io').open"])
 def test_servers_cannot_share_a_file_in_the_sandbox(tmp_path, opener):
     file = tmp_path / "shared"
@@ -128,7 +131,7 @@ def test_servers_cannot_share_a_file_in_the_sandbox(tmp_path, opener):
     assert file.read_text() == "{}"
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("old", "new", "message"),
     [
@@ -144,9 +147,8 @@ def test_a_mistake_in_the_interface_is_named(tmp_path, old, new, message):
     assert message in said(project(tmp_path, STARTER.replace(old, new)), *NO_FAULTS)
 
 
-@pytest.mark.parametrize(
-    ("pause", "code"), [(0.003, 0), pytest.param(0.0015, 1, marks=pytest.mark.nightly)]
-)
+@pytest.mark.system
+@pytest.mark.parametrize(("pause", "code"), [(0.003, 0), (0.0015, 1)])
 def test_the_message_limit_counts_writes_that_follow_each_other_as_one(tmp_path, pause, code):
     chatter = f"""import threading, time
 listener = socket.create_server((host, int(port)))
@@ -163,7 +165,7 @@ lists = {{}}
     assert ("of them like 'body'" in shown) == bool(code)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_students_own_test_is_scored_without_the_bugs_of_the_script(tmp_path):
     project_with(tmp_path, [])
     (tmp_path / "labs/lab13_design/test_mine.py").write_text(
@@ -182,7 +184,7 @@ def test_a_node_can_replay_the_run_of_a_script():
     assert perform(part, solution, stalled).digest == perform(part, solution, plain).digest
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_report_of_a_race_says_what_changed_while_the_thread_was_stalled(tmp_path):
     bug = "--solution=mutant:script-proposes-when-deposed"
     shown = said(project_with(tmp_path, []), *GRADE, "--promise=DP-S1", bug)
@@ -190,7 +192,7 @@ def test_the_report_of_a_race_says_what_changed_while_the_thread_was_stalled(tmp
     assert re.search(r"in serve_clients, where .*? raft.role \('leader' -> 'follower'\)", shown)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_same_file_runs_on_real_sockets(tmp_path):
     project(tmp_path, DURABLE)
     assert "ok DP-S1" in said(tmp_path, "live", "--lab=13", code=0)
@@ -198,7 +200,7 @@ def test_the_same_file_runs_on_real_sockets(tmp_path):
     assert "The reply to request" in said(tmp_path, "live", "--lab=13")
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_quiz_says_that_it_does_not_apply(tmp_path):
     assert "it is a whole program" in said(project(tmp_path, ONCE), "quiz", "--part=13a")
 
@@ -232,6 +234,7 @@ asyncio.run(main())
 """
 
 
+@pytest.mark.system
 def test_a_report_follows_a_server_that_is_a_local_of_the_first_task(tmp_path):
     shown = said(project(tmp_path, IN_MAIN), *NO_FAULTS)
     assert re.search(r"server.lists: [^;]* -> ", shown)

@@ -23,6 +23,7 @@ def solve(project, first_line):
     office.write_text(f"{first_line}\n{office.read_text()}")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("options", [(), ("--sandbox",)])
 def test_a_forgotten_breakpoint_costs_no_points(tmp_path, options):
     solve(tmp_path, "import pdb, time; breakpoint(); pdb.set_trace()")
@@ -31,13 +32,14 @@ def test_a_forgotten_breakpoint_costs_no_points(tmp_path, options):
     assert "office.py:1: time" not in output
 
 
+@pytest.mark.system
 def test_a_syntax_error_is_in_no_function(tmp_path):
     solve(tmp_path, "def f(:")
     output = " ".join(output_of(tmp_path, *GRADE, code=1).split())
     assert f"ended in SyntaxError (labs/{LAB}/office.py:1)" in output
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_an_infinite_loop_is_reported_in_the_terms_of_a_script(tmp_path):
     solve(tmp_path, "while True: pass")
     output = " ".join(output_of(tmp_path, *GRADE, code=1).split())
@@ -45,12 +47,14 @@ def test_an_infinite_loop_is_reported_in_the_terms_of_a_script(tmp_path):
     assert "handler" not in output
 
 
+@pytest.mark.system
 def test_the_quiz_says_why_it_has_no_questions(tmp_path):
     solve(tmp_path, "")
     done = run_distlab(tmp_path, "quiz", "--part", "14a")
     assert "part 14A has whole programs" in done.stderr
 
 
+@pytest.mark.system
 def test_a_replay_does_not_offer_the_debugger(tmp_path):
     solve(tmp_path, "breakpoint(); raise KeyError")
     output_of(tmp_path, *GRADE, code=1)

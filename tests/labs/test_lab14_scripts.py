@@ -22,6 +22,7 @@ def edit(file, old, new):
     file.write_text(file.read_text().replace(old, new))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("options", [(), ("--sandbox",)])
 def test_a_script_needs_no_main_guard_and_may_import_a_file_next_to_it(tmp_path, options):
     project = project_with(tmp_path, ["14A"])
@@ -34,6 +35,7 @@ def test_a_script_needs_no_main_guard_and_may_import_a_file_next_to_it(tmp_path,
     assert "warning" not in shown
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("part", "script", "peer"),
     [
@@ -52,6 +54,7 @@ def test_our_peers_earn_nothing_as_solutions(tmp_path, part, script, peer):
     assert " 0/" in heading
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("part", "ABCD")
 def test_a_part_runs_on_real_sockets_without_the_others(tmp_path, part):
     project = project_with(tmp_path, [f"14{part}"])
@@ -59,6 +62,7 @@ def test_a_part_runs_on_real_sockets_without_the_others(tmp_path, part):
     assert f"your code in this run: 14{part}" in shown
 
 
+@pytest.mark.system
 def test_a_scripts_result_is_reused_until_a_file_that_it_imports_changes(tmp_path, monkeypatch):
     monkeypatch.delenv("DISTLAB_FRESH")
     project = project_with(tmp_path, ["14A"])
@@ -73,6 +77,7 @@ def test_a_scripts_result_is_reused_until_a_file_that_it_imports_changes(tmp_pat
     assert "ZeroDivisionError" in output_of(project, *words, code=1)
 
 
+@pytest.mark.system
 def test_the_live_run_notices_an_order_that_is_filled_twice(tmp_path):
     project = project_with(tmp_path, ["14A"])
     edit(project / FOLDER / "office.py", 'order["id"] not in filled', "True")

@@ -2,6 +2,7 @@
 
 import re
 
+import pytest
 from msgspec.structs import replace
 
 from distlab.cli.play import session
@@ -53,6 +54,7 @@ def test_a_stall_exposes_a_race_that_can_then_be_played():
     assert re.search(f"stalls for 50 ms [a-z ]+ {fault.do.line}", str(shown))
 
 
+@pytest.mark.system
 def test_messages_between_the_threads_of_a_program_are_not_judged(tmp_path):
     project = project_with(tmp_path, ["14A"])
     office = project / "labs/lab14_sockets/office.py"

@@ -99,6 +99,7 @@ class TestSplits:
         assert split_lines(lab, b"a\rb\x0cc\n\xc2\x85\n", 100, 2) == [[b"a\rb\x0cc", b"\xc2\x85"]]
 
 
+@pytest.mark.system
 class TestPartition:
     def test_the_partitioner_uses_the_standard_crc(self, lab: Modules) -> None:
         assert lab.partition.partition_of(b"123456789", 2**32) == 0xCBF43926

@@ -9,10 +9,10 @@ from typing import Any
 import pytest
 
 from distlab.grade.lab import Lab
-from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_solution
 from tests.labs.variants import graded, missed
+from tests.sizes import size
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------
 
@@ -157,10 +157,9 @@ SEEN_BY_SCHEDULES = ("MR-S2", "MR-S3")
 """Fixed schedules exercise these promises, so the result does not depend on the number of random scenarios."""
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
-    result = graded(lab, *RIGHT[name], runs=30)
+    result = graded(lab, *RIGHT[name], runs=size(5, 30))
     broken = {p.code: p.broken.reason for p in result.promises if p.broken is not None}
     assert broken == {}
     unseen = {p.code: p.unseen for p in result.promises if p.code in SEEN_BY_SCHEDULES and p.unseen}
@@ -170,11 +169,12 @@ def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
 # -- the judges -------------------------------------------------------------------------------------------------------
 
 
-@pytest.mark.nightly
 def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> None:
     part = lab.part("A")
     load_solution(lab, part, "reference")
-    names = [mutant.name for mutant in lab.mutants() if mutant.part == "A"]
+    names = [
+        mutant.name for mutant in lab.mutants() if mutant.part == "A" and not mutant.fails_with
+    ]
     broken = 0
     for name in names[::3]:
         solution = load_solution(lab, part, f"mutant:{name}")
@@ -184,11 +184,8 @@ def test_a_unit_test_says_shortly_what_it_expected_and_what_it_got(lab: Lab) -> 
             assert f"{unit_test.module}.py" in {
                 file.name for file in solution.folders[0].glob("*.py")
             }
-            try:
-                with solution.limited(0.5):
-                    verdict = unit_test.check(solution)
-            except Stuck:
-                continue
+            with solution.limited():
+                verdict = unit_test.check(solution)
             if verdict.is_broken:
                 broken += 1
                 assert verdict.expected, (name, unit_test.name)
@@ -206,7 +203,6 @@ def test_a_straggler_matters_without_backups(lab: Lab) -> None:
     assert run.notes["without backups"]() > 2 * run.notes["baseline"]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("replaces", "change"),
     [("worker:Worker", starts_with_an_empty_disk), ("master:Master", waits_for_the_lease)],

@@ -14,6 +14,8 @@ from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.test_lab2_playground import Use, values
 from tests.labs.test_lab2_playground_groups import member
 
+pytestmark = pytest.mark.system
+
 
 class Ask(Operation, frozen=True):
     """Send the message to ``to``, and return Ok with the reply's error code."""

@@ -179,6 +179,7 @@ class TestModel:
         assert (result.finding, len(result.trace)) == (Finding.VIOLATED, depth)
 
 
+@pytest.mark.system
 def test_the_model_is_also_searched_in_the_sandbox() -> None:
     lab = load_lab("2")
     solution = load_sandboxed(lab, lab.part("E"), "reference")

@@ -317,7 +317,6 @@ VARIANTS: list[tuple[str, str, Variant]] = [
 ]
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(("part", "replaces", "variant"), VARIANTS)
 def test_unusual_correct_implementations_pass(
     lab: Lab, part: str, replaces: str, variant: Variant

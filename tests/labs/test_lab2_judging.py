@@ -44,7 +44,6 @@ RIGHT: dict[str, tuple[str, str, Callable[[Any], Any]]] = {
 }
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     code, replaces, variant = RIGHT[name]

@@ -44,12 +44,14 @@ def without_messages(use, sender, receivers):
     return mock.patch.object(broker, "send", send_others)
 
 
+@pytest.mark.system
 def test_the_longest_log_wins_although_an_empty_broker_returns_last(lab):
     use = erased_at_five_seconds(lab, [("b1", 5000, 10), ("b2", 5000, 10), ("b3", 5000, 500)], "b3")
     use.run_for(2 * SECOND)
     assert values(use, "t-0") == [b"precious"]
 
 
+@pytest.mark.system
 def test_a_longer_log_of_an_earlier_epoch_loses(lab):
     use = Use(lab, noise=QUIET)
     use.say(use.requests.NewTopic("t", 1, 3))
@@ -72,6 +74,7 @@ def test_a_longer_log_of_an_earlier_epoch_loses(lab):
     assert values(use, "t-0") == [b"first", b"acknowledged"]
 
 
+@pytest.mark.system
 def test_an_emptied_follower_is_in_sync_only_once_it_has_the_records(lab):
     use = erased_at_five_seconds(lab, [("b3", 5000, 10)], "b3")
     use.run_for(10 * MS)
@@ -104,6 +107,7 @@ def test_an_election_waits_for_every_log_that_may_have_more(reference, ends, fen
         assert (change and change.broker) == expected
 
 
+@pytest.mark.system
 def test_an_emptied_controller_elects_nobody_until_it_has_caught_up(lab, tmp_path):
     use = Use(lab, Plan((Fault(At(0), Crash("c3", restart_after=3 * SECOND)),)), QUIET)
     inventory = Disks(tmp_path).inventory("c1")
@@ -161,6 +165,7 @@ def test_accepting_a_loss_leaves_no_partition_with_a_gap(disks):
         disks.checks.check_all()
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("is_recreated", [False, True])
 def test_a_log_without_its_topics_id_is_kept_unless_it_is_of_a_deleted_topic(lab, is_recreated):
     use = Use(lab, noise=QUIET)

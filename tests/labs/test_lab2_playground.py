@@ -17,6 +17,8 @@ from distlab.trace import NOTICED, Event, Trace
 from tests.labs.lab2 import Modules
 from tests.labs.lab2 import lab as lab  # a fixture
 
+pytestmark = pytest.mark.system
+
 LOSSY = Noise(seed=3, delay=(1 * MS, 5 * MS), loss=0.05, duplicate=0.05)
 
 
@@ -24,12 +26,6 @@ class Use:
     """A test driver that submits user requests in sequence and collects the replies."""
 
     def __init__(self, lab: Modules, plan: Plan | None = None, noise: Noise = LOSSY) -> None:
-        for name in [
-            n
-            for n in sys.modules
-            if n.startswith(("grading.lab2_log.playground", "grading.lab2_log.shared"))
-        ]:
-            del sys.modules[name]  # it refers to the previous solution's modules
         self.requests: Any = importlib.import_module("grading.lab2_log.shared.requests")
         cluster = importlib.import_module("grading.lab2_log.playground.cluster")
         playground = cluster.playground(lab.solution)

@@ -12,6 +12,8 @@ from tests.labs.lab2 import Modules
 from tests.labs.lab2 import lab as lab  # a fixture
 from tests.labs.test_lab2_playground import LOSSY, Use
 
+pytestmark = pytest.mark.system
+
 
 class Person:
     """A consumer."""

@@ -88,7 +88,6 @@ def dealt_by_hash(base: Any, m: Modules) -> Any:
     return Sticky
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize(
     ("replaces", "variant"),
     [

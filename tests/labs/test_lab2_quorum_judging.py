@@ -17,6 +17,7 @@ from distlab.grader.processes.runner import Request, grade
 from distlab.grader.reports.result import State
 from tests.labs.solutions import Modules, assert_done_alone, modules
 from tests.labs.variants import graded
+from tests.sizes import size
 
 PARTS = ("D1", "D2", "D3", "D4", "D5")
 
@@ -221,18 +222,16 @@ RIGHT: dict[str, tuple[tuple[str, ...], str, Variant]] = {
 }
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     codes, replaces, variant = RIGHT[name]
     m = modules("2", "reference")
     for code in codes:
-        result = graded(lab, code, replaces, lambda base: variant(base, m), runs=30)
+        result = graded(lab, code, replaces, lambda base: variant(base, m), runs=size(5, 30))
         broken = {p.code: p.broken for p in result.promises if p.broken is not None}
         assert broken == {}, code
 
 
-@pytest.mark.nightly
 def test_a_leader_that_checks_its_quorum_less_often_than_the_handout_says_fails(lab):
     m = modules("2", "reference")
     result = graded(
@@ -252,12 +251,13 @@ MODULES = {
 }
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize("part", MODULES)
 def test_a_part_passes_while_the_others_are_unwritten(tmp_path: Path, part: str) -> None:
     assert_done_alone(tmp_path, "2", part, MODULES[part])
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("has_members", "state"), [(False, State.PASSED), (True, State.FAILED)])
 def test_the_static_majority_suffices_until_membership_is_implemented(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, has_members: bool, state: State

@@ -15,7 +15,6 @@ from distlab.grader.stages.one_node import OneNodeRuns
 from distlab.grader.stages.stage import Subject
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("rule", "name"),
     [

@@ -33,6 +33,5 @@ def test_an_entry_of_an_earlier_term_that_is_committed_by_counting_is_lost() -> 
     assert len(result.trace) == 10
 
 
-@pytest.mark.nightly
 def test_leader_completeness_holds_in_figure_8() -> None:
     assert explore(model.figure_8(), budget=500_000).is_proof

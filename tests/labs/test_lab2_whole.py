@@ -1,6 +1,5 @@
 """Simulate all of lab 2 as `make live LAB=2` runs it, and check that its judges can fail."""
 
-import sys
 from importlib import import_module
 from typing import Any
 
@@ -16,13 +15,9 @@ from distlab.sim import Simulation
 from tests.labs.lab2 import Modules
 from tests.labs.lab2 import lab as lab  # a fixture
 
-OURS = ("grading.lab2_log.live", "grading.lab2_log.playground", "grading.lab2_log.shared")
-
 
 def performed(lab: Modules, seed: int) -> tuple[Any, Run]:
     """Return the setup and a run of it. Each round starts after the previous one has had time to finish."""
-    for name in [n for n in sys.modules if n.startswith(OURS)]:
-        del sys.modules[name]  # it refers to the previous solution's modules
     stage = import_module("grading.lab2_log.live").stage(lab.solution)
     simulation = Simulation(
         stage.cluster, stage.plan, structs.replace(stage.noise, seed=seed), record=stage.record

@@ -6,9 +6,12 @@ import sys
 from pathlib import Path
 from xml.etree import ElementTree
 
+import pytest
+
 ROOT = Path(__file__).parents[2]
 
 
+@pytest.mark.system
 def test_every_scheduler_runs_all_tasks_and_is_plotted(tmp_path: Path) -> None:
     figures, picture = tmp_path / "figures.json", tmp_path / "day.svg"
     size = ["--jobs", "400", "--machines", "2"]

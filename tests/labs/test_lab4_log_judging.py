@@ -15,6 +15,7 @@ from distlab.grade.solution import load_solution
 from distlab.grader.failures.explain import judge
 from distlab.grader.reports.result import State
 from tests.labs.variants import graded
+from tests.sizes import size
 
 # -- unusual, and right -----------------------------------------------------------------------------------------------
 
@@ -180,18 +181,16 @@ PROCESSORS: list[Callable[[Any], Any]] = [
 
 
 def passes(lab: Lab, part: Part, module: str, name: str, make: Callable[[Any], Any]) -> None:
-    result = graded(lab, part.code, f"{module}:{name}", make, runs=60)
+    result = graded(lab, part.code, f"{module}:{name}", make, runs=size(15, 60))
     fine = (State.PASSED, State.UNKNOWN)
     assert not {p.code: (p.state, p.broken) for p in result.promises if p.state not in fine}
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("make", COORDINATORS, ids=lambda make: make.__name__)
 def test_an_unusual_coordinator_passes(lab: Lab, make: Callable[[Any], Any]) -> None:
     passes(lab, lab.part("F2"), "txn_coordinator", "Coordinator", make)
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("make", PROCESSORS, ids=lambda make: make.__name__)
 def test_an_unusual_processor_passes(lab: Lab, make: Callable[[Any], Any]) -> None:
     passes(lab, lab.part("F3"), "txn_processor", "Processor", make)

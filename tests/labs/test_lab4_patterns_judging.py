@@ -87,7 +87,6 @@ WRONG: dict[str, tuple[str, str, Callable[[Any], Any], str]] = {
 }
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", WRONG)
 def test_a_program_that_does_no_work_earns_few_points(lab: Lab, name: str) -> None:
     code, replaces, variant, promise = WRONG[name]

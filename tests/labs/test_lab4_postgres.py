@@ -16,6 +16,8 @@ from distlab.grade.solution import load_lab, load_solution
 from distlab.sql import Aborted
 from distlab.sql.session import Backend, History, Statement
 
+pytestmark = pytest.mark.system
+
 LAB = load_lab("4")
 SOLUTION = load_solution(LAB, LAB.part("B"), "reference")
 

@@ -35,7 +35,7 @@ def test_the_tour_of_crashes_covers_every_send_and_sync(lab: Lab, name: str) -> 
         assert sum(map(len, syncs)) in points, node
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("part", "modules"),
     [

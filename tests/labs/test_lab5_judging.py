@@ -12,6 +12,7 @@ from distlab.grade.lab import Lab
 from distlab.grader.reports.result import State
 from tests.labs.late import LATE, Say, late
 from tests.labs.variants import graded, missed
+from tests.sizes import size
 
 Variant = Callable[[Any], Any]
 """A function that builds a variant from a class or function of the reference."""
@@ -505,16 +506,16 @@ def reads_only_the_log(base: Any) -> Any:
 # -- the tests ----------------------------------------------------------------------------------------
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", RIGHT)
 def test_unusual_correct_implementations_pass(lab: Lab, name: str) -> None:
     code, replaces, variant = RIGHT[name]
-    runs = 15 if code.startswith("D") else 60  # whole jobs with restarts are slow
+    runs = (
+        size(4, 15) if code.startswith("D") else size(15, 60)
+    )  # whole jobs with restarts are slow
     result = graded(lab, code, replaces, variant, runs=runs)
     assert {p.code: p.broken.reason for p in result.promises if p.broken is not None} == {}
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", WRONG)
 def test_programs_that_do_no_useful_work_fail(lab: Lab, name: str) -> None:
     code, replaces, variant, breaks = WRONG[name]

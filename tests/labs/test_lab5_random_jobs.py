@@ -6,15 +6,17 @@ import pytest
 
 from distlab.grade.solution import load_definition, load_solution
 from tests.labs.random_jobs import check_random_job
+from tests.sizes import size
 
 LAB = load_definition("lab5_streaming")
 
 
-# Other IDs, because a case called "alternative" would be in the second tier.
-@pytest.mark.parametrize("name", ["reference", "alternative"], ids=["first", "second"])
-def test_random_jobs_give_the_plain_answer(name, share):
+@pytest.mark.parametrize("name", ["reference", "alternative"])
+def test_random_jobs_give_the_plain_answer(name):
     solution = load_solution(LAB, LAB.parts[0], name)
-    covered = sum((check_random_job(solution, seed) for seed in share(range(420))), Counter())
+    covered = sum(
+        (check_random_job(solution, seed) for seed in range(0, 420, size(7, 1))), Counter()
+    )
     for situation in ("window", "process", "results", "late", "crashes", "resumed"):
         assert covered[situation] >= 5, covered
     for step in ("second", "union", "connect", "join", "interval_join", "timers", "on_end", "sum"):
@@ -26,18 +28,17 @@ def test_late_records_that_an_operator_holds_survive_a_restart():
     assert check_random_job(solution, 5)["late"]
 
 
-@pytest.mark.nightly
 def test_every_correct_variant_runs_random_jobs_and_passes_the_system_test():
     from grading.lab5_streaming.own_job import WHOLE_JOB
 
     load_solution(LAB, LAB.parts[0], "reference")
     variants = [(each.part, each.name) for each in LAB.variants()]
     failures = []
-    for number, (part, name) in enumerate(variants):
+    for number, (part, name) in list(enumerate(variants))[:: size(3, 1)]:
         solution = load_solution(LAB, LAB.part(part), f"variant:{name}")
         try:
             assert WHOLE_JOB.test.check(solution).is_kept
-            for seed in range(12 * number, 12 * number + 12):
+            for seed in range(12 * number, 12 * number + size(1, 12)):
                 check_random_job(solution, seed)
         except Exception as error:
             failures.append(f"{part} {name}: {str(error)[:150]}")

@@ -30,22 +30,16 @@ from labs.lab6_coordination.service import Service  # noqa: E402
 
 SERVERS = ("s1", "s2", "s3")
 WRITES, START, EVERY, DATA = 200, 600 * MS, 10 * MS, "x" * 100
-RELOADED = (
-    "grading.lab2_log.shared.record_log",
-    "grading.lab6_coordination.playground.raft_log",
-    "grading.lab6_coordination.playground.kept_server",
-)
+KEPT_SERVER = "grading.lab6_coordination.playground.kept_server"
 
 
 @pytest.fixture(params=["reference", "alternative"])
 def members(request):
     """The servers and the log of one solution, with limits so small that a short run exceeds them many times."""
-    for name in RELOADED:
-        sys.modules.pop(name, None)
     log = quorum(request.param, SERVERS).members
     load_whole(LAB, request.param)
 
-    class Server(importlib.import_module(RELOADED[-1]).KeptServer):
+    class Server(importlib.import_module(KEPT_SERVER).KeptServer):
         ARCHIVE_INTERVAL = 500
         probe = Service.probe
 
@@ -54,15 +48,13 @@ def members(request):
                 Backlogged.send(self, to, message)
 
     small = structs.replace(log["q1"].config, retained=2_000, snapshot_after=8)
-    yield {
+    return {
         **{name: structs.replace(one, config=small) for name, one in log.items()},
         **{name: Member(Server, ServerConfig(QUORUM), "server") for name in SERVERS},
         "c1": Member(Caller, ClientConfig(SERVERS, 20 * SECOND), "client"),
         "c2": Member(Caller, ClientConfig(SERVERS[::-1], 20 * SECOND), "client"),
         "c3": Member(Caller, ClientConfig(SERVERS, SECOND), "client"),
     }
-    for name in RELOADED:
-        sys.modules.pop(name, None)
 
 
 def simulate(members, plan=None, noise=None, write=lambda n: p.Create(f"/{n}", DATA)):

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import sys
 from random import Random
 from typing import Any
 
@@ -44,9 +43,6 @@ LAST = Call(4 * SECOND, "c1", "Create", {"path": "/last"})
 @pytest.fixture(params=["reference", "alternative"])
 def log(request: pytest.FixtureRequest) -> dict[str, Member]:
     """The quorum's members, on each Raft of lab 2 in turn."""
-    # these modules refer to the previous Raft implementation
-    sys.modules.pop("grading.lab6_coordination.playground.raft_log", None)
-    sys.modules.pop("grading.lab2_log.shared.record_log", None)
     return quorum(request.param, generate.SERVERS).members
 
 

@@ -3,11 +3,15 @@
 import re
 import shutil
 
+import pytest
+
 from distlab.grade.solution import root
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.processes.runner import Request, grade
 from distlab.trace.files import read
 from distlab.trace.story import story_of
+
+pytestmark = pytest.mark.system
 
 CORRECT = """        if object_id in self.pin_counts:
             self.local_copies[object_id].is_deleted = True

@@ -27,7 +27,7 @@ def test_commands_need_a_running_drill(project, capsys):
     assert "no incident is in progress" in capsys.readouterr().err
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_an_incident_can_be_diagnosed_and_repaired(project, capsys):
     def command(*words, code=0):
         assert run(["drill", *words]) == code

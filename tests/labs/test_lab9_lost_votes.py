@@ -1,6 +1,5 @@
 """A machine of lab 9 stays out of a group's elections while it rebuilds that group's files."""
 
-import sys
 from importlib import import_module
 from types import SimpleNamespace
 from unittest import mock
@@ -9,25 +8,15 @@ import pytest
 
 from distlab.grade.solution import load_lab, load_whole
 from distlab.live import Inventory
-from tests.labs.playgrounds import fresh_playgrounds as fresh_playgrounds  # a fixture
 
 PACKAGE = "grading.lab9_store.playground"
 
 
 @pytest.fixture
-def module(fresh_playgrounds):
-    """Import ``machine.py`` for one test, because its package refers to the solutions that are loaded."""
-
-    def take_out():
-        names = [name for name in sys.modules if name.startswith(PACKAGE)]
-        return {name: sys.modules.pop(name) for name in names}
-
-    before = take_out()
+def module():
     load_whole(load_lab("9"), "reference")
     import_module(f"{PACKAGE}.members").load_raft("reference")
-    yield import_module(f"{PACKAGE}.machine")
-    take_out()
-    sys.modules.update(before)
+    return import_module(f"{PACKAGE}.machine")
 
 
 def test_a_machine_votes_only_once_its_log_and_its_replica_have_caught_up(

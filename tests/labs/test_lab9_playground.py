@@ -1,7 +1,6 @@
 """The parts of lab 9's live store that need no sockets: the RESP parser, the commands, and the log on Raft."""
 
 import random
-import sys
 from importlib import import_module
 from types import GeneratorType, SimpleNamespace
 
@@ -115,8 +114,6 @@ def test_an_isolated_leader_does_not_serve_a_stale_read(lab):
     """Client "old" is cut off with m1, and reads after the other machines have replaced the value."""
     members, caller = lab.members, lab.caller
     members.load_raft("reference")
-    for name in ("lab2_log.shared.record_log", "lab9_store.playground.group_log"):
-        sys.modules.pop(f"grading.{name}", None)  # an earlier test may have loaded another Raft
     store = members.store_config(["g1"])
     programs = lab.solution.module("root").Root, lab.solution.module("server").Server
     first, *others = (members.members_on(each, store, *programs) for each in members.MACHINES)

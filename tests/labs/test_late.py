@@ -15,7 +15,6 @@ PARTS = (
 )  # fmt: skip
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("name", PARTS)
 def test_slightly_delayed_messages_pass(name: str) -> None:
     lab, part = lab_and_part(name)

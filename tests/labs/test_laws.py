@@ -18,7 +18,6 @@ LAWS = [
 ]
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(("part_name", "test_name", "mutant"), LAWS)
 def test_a_law_accepts_both_solutions_and_rejects_a_mutant(part_name, test_name, mutant):
     lab, part = lab_and_part(part_name)

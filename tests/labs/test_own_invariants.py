@@ -122,6 +122,7 @@ def test_a_violation_is_minimized_and_can_be_replayed(monkeypatch):
     assert replay(lab, part, solution, load(broken.counterexample)).outcome is Outcome.BROKEN
 
 
+@pytest.mark.system
 def test_the_sandbox_reports_invariants_as_neither_passed_nor_failed():
     lab, part = small_part()
     part = replace(part, schedules=part.schedules[:1])

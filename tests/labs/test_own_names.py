@@ -23,6 +23,7 @@ from distlab.old_names.labs import alias_overrides
 from distlab.old_names.tables import MEMBERS
 from distlab.trace.files import read
 from distlab.trace.story import story_of
+from tests.sizes import size
 
 LABS = sorted({module.partition(".")[0] for module in RENAMED})
 OWN = -7
@@ -98,7 +99,6 @@ def explained(name, code):
     return perform(part, solution, scenario).digest, shown, story
 
 
-@pytest.mark.repetitive
 @each_kind
 @pytest.mark.parametrize("name", LABS)
 def test_a_program_with_every_old_name_runs_as_before_and_has_its_story(
@@ -111,7 +111,7 @@ def test_a_program_with_every_old_name_runs_as_before_and_has_its_story(
         (tmp_path / "labs" / name / file).write_text(source)
     parts = [part for part in load_lab(name).parts if part.schedules]
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
-    for part in parts:
+    for part in size(parts[kind == "field" :: 2], parts):
         digest, shown, story = in_copy(explained, name, part.code)
         assert (shown.reason, shown.unexplained) == ("It ran.", ()), part.code
         assert story.rows, part.code

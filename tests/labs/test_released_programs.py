@@ -37,7 +37,6 @@ def failures(name, code, prior):
     return found
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("prior", "is_updated"),
     [("reference", True), ("reference", False), ("own", False)],

@@ -1,4 +1,4 @@
-"""A sample of every part for the quick tier: the reference on a few schedules, and a few mutants' witnesses."""
+"""A sample of every part for `make test`: the reference on a few schedules, and a few mutants' witnesses."""
 
 import pytest
 
@@ -23,7 +23,6 @@ def test_the_reference_keeps_every_promise_in_the_first_schedules(name):
 
 
 @pytest.mark.parametrize("name", lab_names(with_drafts=True))
-@pytest.mark.slow
 def test_the_first_witnesses_of_each_part_expose_their_mutants(name):
     lab = load_lab(name)
     load_solution(lab, lab.parts[0], "reference")

@@ -5,7 +5,6 @@ An SQLite store keeps its databases in the memory of the sandboxed process.
 
 from __future__ import annotations
 
-import sys
 from contextlib import closing
 
 import pytest
@@ -24,13 +23,6 @@ PARTS = [
     for lab in map(load_lab, lab_names(with_drafts=True))
     for part in lab.parts
 ]
-
-
-@pytest.fixture(autouse=True)
-def fresh_pipeline_fakes():
-    """Lab 12's fakes refer to the modules of labs 2 to 5, which an earlier test may have unloaded."""
-    for name in [n for n in sys.modules if n.startswith("grading.lab12_pipeline.system.fakes")]:
-        del sys.modules[name]
 
 
 def broken_unit_tests(
@@ -56,13 +48,13 @@ def broken_unit_tests(
     return failed
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(("lab_name", "code"), PARTS)
 def test_the_reference_passes_every_unit_test_in_the_sandbox(lab_name: str, code: str) -> None:
     assert broken_unit_tests("reference", lab_name, code) == {}
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(("lab_name", "code"), PARTS)
 def test_runs_and_costs_are_the_same_in_the_sandbox(lab_name: str, code: str) -> None:
     lab = load_lab(lab_name)
@@ -91,6 +83,7 @@ def test_runs_and_costs_are_the_same_in_the_sandbox(lab_name: str, code: str) ->
     assert found[0] == found[1]
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("lab_name", "code", "promise", "mutant", "unit_test"),
     [
@@ -134,6 +127,7 @@ def test_a_timed_test_gives_a_sandboxed_program_little_extra_time() -> None:
         assert solution.unit_test_limit(timed) < 2 * RUN_LIMIT
 
 
+@pytest.mark.system
 def test_a_unit_test_cannot_silently_subclass_a_sandboxed_program() -> None:
     lab = load_lab("lab0")
     with closing(load_sandboxed(lab, lab.part("C"), "reference")) as solution:
@@ -142,7 +136,7 @@ def test_a_unit_test_cannot_silently_subclass_a_sandboxed_program() -> None:
             type("Mine", (front,), {})
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     "whose",
     ["reference", "alternative", "variant:through-a-cursor", "variant:keeps-its-connection"],
@@ -151,6 +145,7 @@ def test_a_correct_sqlite_store_passes_in_the_sandbox(whose: str) -> None:
     assert broken_unit_tests(whose, "lab4", "B", "DB-S1") == {}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("mutant", "unit_test"),
     [

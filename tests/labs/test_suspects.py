@@ -7,6 +7,8 @@ import pytest
 from distlab.grade.solution import root
 from distlab.grader.processes.runner import Request, grade
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture
 def cause_with(tmp_path, monkeypatch):
@@ -29,7 +31,6 @@ def cause_with(tmp_path, monkeypatch):
     return cause_with
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize("isolation", ["plain", "sealed"])
 def test_the_handler_of_a_late_acknowledgement_is_the_first_suspect(cause_with, isolation):
     edits = {"theirs.merged(self.entries.get(theirs.key, theirs)) == theirs": "ticket is None"}

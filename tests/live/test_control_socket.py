@@ -24,6 +24,8 @@ from distlab.live.system.sockets import socket_folder
 from tests.live.helpers import KV, eventually
 from tests.programs.kv import Read, Write
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture(scope="module")
 def opened() -> Iterator[tuple[Live, ControlSocket]]:

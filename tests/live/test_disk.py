@@ -173,6 +173,7 @@ def test_a_full_disk_keeps_nothing_of_the_write(tmp_path: Path) -> None:
     disk.append("a", b"7890")
 
 
+@pytest.mark.system
 def test_the_systems_own_full_disk_keeps_nothing_of_the_write(tmp_path: Path) -> None:
     """RLIMIT_FSIZE simulates a full disk: the kernel accepts part of the write and then fails with EFBIG."""
     program = (

@@ -32,12 +32,13 @@ def run_live(folder, lab, part, *options, code=0):
     return done.stdout + done.stderr
 
 
+@pytest.mark.system
 def test_the_ambassador_refuses_other_machines(tmp_path):
     (hosts := tmp_path / "hosts.toml").write_text('[[host]]\nname = "127.0.0.1"')
     assert "remove HOSTS" in run_live(tmp_path, "9", "ambassador", "--hosts", hosts, code=2)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_faulty_release_is_rolled_back_and_affects_one_cell(tmp_path):
     shown = run_live(tmp_path, "11", "cells")
     assert re.search(
@@ -73,13 +74,12 @@ def simulated_cells(renames):
     ].verdict
 
 
-@pytest.mark.nightly
 def test_payments_survive_crashes_during_a_release_only_if_the_versions_share_their_keys():
     assert in_copy(simulated_cells, False).is_kept
     assert "balances are wrong" in in_copy(simulated_cells, True).reason
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.skipif(not shutil.which("redis-cli"), reason="needs redis-cli")
 def test_only_the_gateway_hides_a_move(tmp_path):
     shown = run_live(tmp_path, "9", "ambassador")
@@ -87,7 +87,7 @@ def test_only_the_gateway_hides_a_move(tmp_path):
     assert re.search(r"g1 +after .*MOVED", shown)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.skipif(not shutil.which("prometheus"), reason="needs Prometheus")
 def test_prometheus_sees_traffic_and_a_restart_and_ends_with_the_cluster(tmp_path):
     def nodes_with(metric):

@@ -73,6 +73,7 @@ def drops(trace: Trace) -> list[tuple[str, str, Any, str]]:
 # -- on the wire ------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_a_dropped_message_is_sent_again() -> None:
     with Live(ECHO, plan(Nth("client", "server", 1), Drop()), record=EVERYTHING) as live:
         assert ask(live, "client", echo.Echo("x")) == Ok("x")
@@ -83,12 +84,14 @@ def test_a_dropped_message_is_sent_again() -> None:
     assert drops(live.trace) == [("client", "server", echo.Ping(1, "x"), "drop")]
 
 
+@pytest.mark.system
 def test_a_duplicated_message_arrives_twice() -> None:
     with Live(ECHO_ONCE, plan(Nth("client", "server", 1), Duplicate(after=1 * MS))) as live:
         assert ask(live, "client", echo.Echo("x")) == Ok("x")
         assert live.wait(lambda: probe(live, "server") == 2)
 
 
+@pytest.mark.system
 def test_a_delayed_message_arrives_late() -> None:
     with Live(ECHO_ONCE, plan(Nth("client", "server", 1), Delay(200 * MS))) as live:
         assert ask(live, "client", echo.Echo("x")) == Ok("x")
@@ -96,6 +99,7 @@ def test_a_delayed_message_arrives_late() -> None:
     assert back.time - call.time >= 200 * MS
 
 
+@pytest.mark.system
 def test_a_delayed_message_is_overtaken() -> None:
     with Live(ECHO_ONCE, plan(Nth("client", "server", 1), Delay(MINUTE))) as live:
         first = live.call("client", echo.Echo("first"))
@@ -104,6 +108,7 @@ def test_a_delayed_message_is_overtaken() -> None:
         assert probe(live, "server") == 1
 
 
+@pytest.mark.system
 def test_a_flipped_bit_is_delivered_if_it_can_be_read_and_dropped_if_not() -> None:
     # {"type": "Ping", "number": 1, "text": "x"}: the last byte is the text, the first one says "map of 3"
     last = 8 * (len(encode(echo.Ping(1, "x"))) - 1)
@@ -118,6 +123,7 @@ def test_a_flipped_bit_is_delivered_if_it_can_be_read_and_dropped_if_not() -> No
             assert live.tally["flip"] == 1
 
 
+@pytest.mark.system
 def test_a_cut_closes_one_way_and_a_partition_both() -> None:
     for action, is_delivered in (
         (Cut("server", "client", MINUTE), True),
@@ -131,6 +137,7 @@ def test_a_cut_closes_one_way_and_a_partition_both() -> None:
         assert {why for *_, why in drops(live.trace)} == {"partition"}
 
 
+@pytest.mark.system
 def test_a_partition_ends_by_itself() -> None:
     split = Partition((("client",), ("server",)), 150 * MS)
     with Live(ECHO, plan(At(0), split)) as live:
@@ -139,6 +146,7 @@ def test_a_partition_ends_by_itself() -> None:
     assert back.time >= 150 * MS
 
 
+@pytest.mark.system
 def test_a_clog_holds_back_and_loses_nothing() -> None:
     with Live(ECHO, plan(At(0), Clog("client", "server", MINUTE)), record=EVERYTHING) as live:
         call = live.call("client", echo.Echo("x"))
@@ -152,6 +160,7 @@ def test_a_clog_holds_back_and_loses_nothing() -> None:
     assert drops(live.trace) == []
 
 
+@pytest.mark.system
 def test_noise_loses_messages_until_the_run_is_healed() -> None:
     with Live(ECHO, noise=Noise(loss=1.0), record=EVERYTHING) as live:
         call = live.call("client", echo.Echo("x"))
@@ -163,12 +172,14 @@ def test_noise_loses_messages_until_the_run_is_healed() -> None:
     assert {ping for _, _, ping, _ in drops(live.trace)} == {echo.Ping(1, "x")}
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("noise", [Noise(loss=0.05, seed=1), Noise(delay=(0, 3 * MS), seed=2)])
 def test_a_stream_in_a_session_is_whole_whatever_the_noise(noise: Noise) -> None:
     with Live(STREAM, noise=noise, proxied=True) as live:
         assert ask(live, "source", streamer.Stream(300)) == Ok(300)
 
 
+@pytest.mark.system
 def test_a_session_survives_a_short_cut() -> None:
     cut = plan(Doing("source", "send", "Item", 10), Cut("source", "sink", 200 * MS))
     with Live(STREAM, cut) as live:
@@ -179,6 +190,7 @@ def test_a_session_survives_a_short_cut() -> None:
 # -- nodes ------------------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_a_crash_between_write_and_sync_loses_the_acknowledgement() -> None:
     crash = plan(Doing("store", "sync", "wal"), Crash("store", restart_after=0))
     with Live(KV, crash, record=EVERYTHING) as live:
@@ -190,6 +202,7 @@ def test_a_crash_between_write_and_sync_loses_the_acknowledgement() -> None:
     assert {e.incarnation for e in sends(live.trace, "store", kv.Done)} == {1}
 
 
+@pytest.mark.system
 def test_effects_waiting_for_a_slow_sync_are_lost_in_a_crash() -> None:
     slow = plan(Doing("store", "sync"), SlowDisk("store", MINUTE, factor=10**7))
     with Live(KV, slow, record=EVERYTHING) as live:
@@ -202,6 +215,7 @@ def test_effects_waiting_for_a_slow_sync_are_lost_in_a_crash() -> None:
     assert list(live.trace.of(Kind.SYNCED)) == sends(live.trace, "store", kv.Done) == []
 
 
+@pytest.mark.system
 def test_a_crash_at_the_third_finish_stops_the_client() -> None:
     with Live(ECHO, plan(Doing("client", "finish", n=3), Crash("client"))) as live:
         for text in "ab":
@@ -211,6 +225,7 @@ def test_a_crash_at_the_third_finish_stops_the_client() -> None:
     assert len(list(live.trace.of(Kind.RETURN))) == 2
 
 
+@pytest.mark.system
 def test_a_role_resolves_to_the_node_that_reports_it() -> None:
     def roles(world: Any, role: str) -> list[Address]:
         assert role == "talkative"
@@ -225,6 +240,7 @@ def test_a_role_resolves_to_the_node_that_reports_it() -> None:
     assert (fault.node, fault.what) == ("server", Crash("server", restart_after=0))
 
 
+@pytest.mark.system
 def test_healing_restarts_no_node_that_has_failed_permanently() -> None:
     faults = Plan.of((At(MS), FailStop("server")), (At(MS), Crash("client")), heal_at=300 * MS)
     with Live(ECHO, faults) as live:
@@ -233,12 +249,14 @@ def test_healing_restarts_no_node_that_has_failed_permanently() -> None:
         assert live.incarnation("server") == 0
 
 
+@pytest.mark.system
 def test_a_role_resolves_to_its_node_in_the_cluster() -> None:
     with Live(ECHO, plan(At(10 * MS), Crash("@server:0", restart_after=10 * MS))) as live:
         assert live.wait(lambda: live.incarnation("server") == 1 and live.is_up("server"))
         assert ask(live, "client", echo.Echo("x")) == Ok("x")
 
 
+@pytest.mark.system
 def test_a_zombie_resumes_and_acts_on_stale_state() -> None:
     """A second incarnation replaces the first while the first is paused. Then the first resumes and sends messages."""
 
@@ -256,6 +274,7 @@ def test_a_zombie_resumes_and_acts_on_stale_state() -> None:
         assert live.wait(lambda: answered_by() == {0, 1}), "and the zombie what it was about to say"
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("is_healed", [False, True])
 def test_a_twin_is_killed_in_the_end(is_healed: bool) -> None:
     twin = Twin("server", MINUTE if is_healed else 500 * MS)
@@ -274,6 +293,7 @@ def test_a_twin_is_killed_in_the_end(is_healed: bool) -> None:
     assert is_healed or crash.time - fault.time >= 500 * MS
 
 
+@pytest.mark.system
 def test_healing_ends_every_fault() -> None:
     faults = Plan(
         (
@@ -291,6 +311,7 @@ def test_healing_ends_every_fault() -> None:
     assert kinds.index(Kind.CRASH) < kinds.index(Kind.HEAL)
 
 
+@pytest.mark.system
 def test_a_slow_node_takes_its_time() -> None:
     with Live(ECHO, plan(At(0), SlowNode("server", MINUTE, cost=100 * MS))) as live:
         assert ask(live, "client", echo.Echo("x")) == Ok("x")
@@ -299,6 +320,7 @@ def test_a_slow_node_takes_its_time() -> None:
     assert last.time - first.time > 100 * MS
 
 
+@pytest.mark.system
 def test_a_job_can_be_killed() -> None:
     with Live(COUNTER, plan(Doing("counter", "sync", "sums/"), KillJob("counter"))) as live:
         outcome = ask(live, "counter", counter.Add(5000))
@@ -318,6 +340,7 @@ def write_across_a_stop(live: Live) -> None:
     assert live.wait(lambda: call.outcome == Ok())
 
 
+@pytest.mark.system
 def test_a_failed_sync_stops_the_node_and_discards_held_effects() -> None:
     with Live(KV, plan(At(0), FailSync("store")), record=EVERYTHING) as live:
         write_across_a_stop(live)
@@ -328,6 +351,7 @@ def test_a_failed_sync_stops_the_node_and_discards_held_effects() -> None:
     assert all(e.incarnation == 1 for e in sends(live.trace, "store", kv.Done))
 
 
+@pytest.mark.system
 def test_an_unhandled_full_disk_stops_the_node() -> None:
     with Live(KV, plan(At(0), FillDisk("store", MINUTE))) as live:
         write_across_a_stop(live)
@@ -336,6 +360,7 @@ def test_an_unhandled_full_disk_stops_the_node() -> None:
     assert live.failures == []
 
 
+@pytest.mark.system
 def test_a_disk_that_cannot_be_read_stops_a_node_that_recovers() -> None:
     faults = Plan(
         (
@@ -350,6 +375,7 @@ def test_a_disk_that_cannot_be_read_stops_a_node_that_recovers() -> None:
     assert stop.what == "DiskError: cannot read wal"
 
 
+@pytest.mark.system
 def test_bit_rot_is_detected_at_the_next_start() -> None:
     faults = Plan(
         (
@@ -367,12 +393,14 @@ def test_bit_rot_is_detected_at_the_next_start() -> None:
     assert stop.what.startswith("DamagedFile: wal: the record at byte 0 had been durable")
 
 
+@pytest.mark.system
 def test_the_monotonic_clock_advances_only_between_handlers() -> None:
     with Live(clock.CLUSTER) as live:
         first, second = (ask(live, "clock", clock.LookTwice()).value for _ in range(2))
     assert first[0] == first[1] < second[0] == second[1]
 
 
+@pytest.mark.system
 def test_the_wall_clock_jumps_but_the_monotonic_clock_does_not() -> None:
     with Live(clock.CLUSTER, plan(At(0), JumpClock("clock", by=3600 * SECOND))) as live:
         before = ask(live, "other", clock.Look())

@@ -30,6 +30,7 @@ def test_a_second_holder_is_refused_until_the_first_has_finished(tmp_path: Path)
         pass
 
 
+@pytest.mark.system
 def test_the_file_of_a_killed_holder_is_taken_over(tmp_path: Path) -> None:
     lock = tmp_path / "lock"
     lock.write_bytes(

@@ -9,6 +9,8 @@ from tests.command_line import output_of
 from tests.half_finished import project_with
 from tools.live_coverage import executed_by
 
+pytestmark = pytest.mark.system
+
 
 def test_a_finished_3a_runs_beside_the_stubs_of_3e1(tmp_path):
     lab = project_with(tmp_path, ["3A"]) / "labs/lab3_scheduler"
@@ -30,7 +32,6 @@ def test_a_finished_1b_runs_beside_the_stubs_of_1c(tmp_path):
     assert "your code in this run: 1B\n" in shown
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("part", ["1B", "2B", "3A", "4A", "5D1"])
 def test_the_core_path_runs_live(tmp_path, part):
     afternoon, core, *_ = tracks()
@@ -39,7 +40,6 @@ def test_the_core_path_runs_live(tmp_path, part):
     assert part in shown.partition("your code in this run:")[2].splitlines()[0]
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("number", "12345")
 def test_the_stored_coverage_is_current(number):
     runs = LiveRuns(load_definition(number))

@@ -51,6 +51,7 @@ def ping(live: Live, **changes: int) -> bytes:
 frames = st.lists(st.binary(max_size=120), min_size=1, max_size=3)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("proxied", [False, True])
 def test_frames_from_unknown_senders_are_counted_and_dropped(proxied: bool) -> None:
     with Live(ECHO, proxied=proxied) as live:
@@ -75,6 +76,7 @@ def test_frames_from_unknown_senders_are_counted_and_dropped(proxied: bool) -> N
         assert live.failures == []
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("changes", "why"),
     [
@@ -95,6 +97,7 @@ def test_well_formed_frames_that_are_out_of_place_are_dropped(
         )
 
 
+@pytest.mark.system
 def test_the_proxy_does_not_trust_a_claimed_identity() -> None:
     with Live(ECHO, proxied=True) as live:
         endpoint = live._supervisor.proxy_endpoint
@@ -112,6 +115,7 @@ def test_only_local_endpoints_may_omit_keys() -> None:
     assert [is_local(host) for host in ("0.0.0.0", "10.1.2.3", "example.org", "*")] == [False] * 4
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("proxied", [False, True])
 def test_remote_endpoints_admit_only_members(proxied: bool) -> None:
     with Live(ECHO_ONCE, bind="0.0.0.0", proxied=proxied) as live:

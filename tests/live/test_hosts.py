@@ -83,7 +83,7 @@ def lab13(folder):
     return Live(cluster, fleet=fleet)
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 def test_lab_13_stays_linearizable_and_private(machines, tmp_path):
     def perform(n, operation):
         from labs.lab13_design.client import Append, Get
@@ -120,7 +120,7 @@ def test_lab_13_stays_linearizable_and_private(machines, tmp_path):
         assert live.tally["foreign"] == 1  # only the packet that was sent with the key
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 def test_each_problem_of_a_host_is_named(machines, tmp_path):
     one, two, three = read_hosts(tmp_path / "hosts.toml")
     hosts = {

@@ -3,6 +3,8 @@
 import os
 import signal
 
+import pytest
+
 from distlab.core import MS, SECOND, Fail, Ok
 from distlab.faults import At, Crash, Doing, Fault, Plan, SlowNode
 from distlab.live import Live
@@ -17,6 +19,8 @@ from tests.live.helpers import (
     restart,
 )
 from tests.programs import counter
+
+pytestmark = pytest.mark.system
 
 
 def disk(live: Live) -> list[str]:

@@ -14,6 +14,8 @@ from distlab.live import Live, ProgramError
 from tests.live.helpers import COUNTER, ask
 from tests.programs.mirror import Fill, Mirror, Signal
 
+pytestmark = pytest.mark.system
+
 
 class Port(Config):
     number: int

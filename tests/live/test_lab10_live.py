@@ -10,6 +10,7 @@ from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("part", ["", "f"])
 def test_the_reference_passes_under_kills_and_a_partition_but_stale_reads_would_not(part, tmp_path):
     lab, runs = load_lab("10"), []

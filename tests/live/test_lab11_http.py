@@ -77,6 +77,7 @@ def items(*prices):
     return [{"order": f"o{n}", "seller": "toys", "price": price} for n, price in enumerate(prices)]
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not shutil.which("curl"), reason="curl is not installed")
 def test_every_acknowledged_payment_takes_effect_once_although_all_services_are_killed(service):
     before, outcomes, numbers, stop = service.drained(), {}, itertools.count(1), threading.Event()
@@ -119,6 +120,7 @@ def test_every_acknowledged_payment_takes_effect_once_although_all_services_are_
     assert service.request("/reconciliations?window=0", statement)[1]["differences"] == []
 
 
+@pytest.mark.system
 def test_an_order_is_paid_refunded_paid_out_and_reconciled(service):
     steps = [
         ("/refunds", {"order": "a", "amount": 1}, 409, "not paid"),
@@ -146,6 +148,7 @@ def test_an_order_is_paid_refunded_paid_out_and_reconciled(service):
     assert (carried["differences"], [x["key"] for x in carried["open_journal"]]) == ([], ["=5"])
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("path", "body", "status", "advice"),
     [
@@ -179,23 +182,27 @@ def test_a_bad_request_gets_advice(service, path, body, status, advice):
     assert (response[0], advice in response[1]["error"]) == (status, True), response
 
 
+@pytest.mark.system
 def test_a_quoted_key_is_the_same_key(service):
     key, body = "k" * 255, {"order": "never paid"}
     assert service.request("/payouts", body, key)[0] == 409
     assert service.request("/payouts", {"order": "another"}, f'"{key}"')[0] == 422
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("key", [None, "", '""', "k" * 256, "a b", "é"])
 def test_a_request_needs_a_valid_key(service, key):
     status, body = service.once("/payments", payment(), key)
     assert (status, "Idempotency-Key" in body["error"]) == (400, True)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", ["Origin", "Host"])
 def test_another_site_cannot_pay(service, name):
     assert service.once("/payments", payment(), "foreign", **{name: "other.example"})[0] == 403
 
 
+@pytest.mark.system
 def test_requests_without_an_outcome_are_limited_and_may_be_repeated(service):
     body, errors = payment("stuck", buyer="ben"), {}
 

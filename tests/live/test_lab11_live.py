@@ -24,7 +24,7 @@ def finished(tmp_path_factory):
     return report, runs[0], live
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_reference_passes_although_every_service_is_killed(finished):
     report, run, _ = finished
     assert report.is_passed, report
@@ -37,6 +37,7 @@ def with_probes(run, **changes):
     return replace(run, probes=run.probes | probes, trace=Trace(run.trace.events))
 
 
+@pytest.mark.system
 def test_the_judges_see_the_final_state_of_the_services(finished):
     _, run, live = finished
     assert live.money_is_conserved(with_probes(run, accounts={"frozen": {"toys": 1}})).is_broken

@@ -17,6 +17,8 @@ from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind
 from tests.cli.kept_log import Project, until
 
+pytestmark = pytest.mark.system
+
 
 def scripted(folder, is_plain):
     """Kill several roles in each step. The plain run has only the first step, and finds no kcat."""
@@ -50,7 +52,6 @@ def rows_in(folder):
         return database.execute("SELECT * FROM totals").fetchall()
 
 
-@pytest.mark.nightly
 def test_both_outputs_equal_the_batch_result_although_every_role_is_killed(tmp_path):
     broken, summary, killed = run(tmp_path, is_plain=False)
     assert not broken
@@ -60,7 +61,6 @@ def test_both_outputs_equal_the_batch_result_although_every_role_is_killed(tmp_p
     assert f"log: 4,000 orders, {len(rows):,} totals in closed windows" in summary
 
 
-@pytest.mark.nightly
 def test_plain_sinks_repeat_totals_in_both_outputs(tmp_path):
     broken, _, _ = run(tmp_path, is_plain=True)
     assert broken.keys() - {"EO-L2"} == {"EO-S3"}
@@ -85,7 +85,6 @@ class Pipeline(Project):
         subprocess.run(command, input=text, encoding="latin-1", check=True, timeout=120)
 
 
-@pytest.mark.nightly
 @pytest.mark.skipif(not shutil.which("kcat"), reason="kcat is not installed")
 def test_the_playground_turns_lines_from_kcat_into_totals(tmp_path):
     pipeline = Pipeline(tmp_path)

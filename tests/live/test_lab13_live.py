@@ -1,5 +1,6 @@
 """Part 13A as processes, checked by the judge of the simulator."""
 
+import pytest
 from msgspec.structs import replace
 
 from distlab.check import History
@@ -10,6 +11,7 @@ from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind
 
 
+@pytest.mark.system
 def test_the_reference_passes_under_kills_and_a_partition_but_lost_appends_would_not(tmp_path):
     lab, runs = load_lab("13"), []
     stage = staged(live_module(lab), load_whole(lab, "reference")[0], None, tmp_path)

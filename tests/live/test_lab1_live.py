@@ -81,6 +81,7 @@ def test_the_streaming_sequential_run_agrees_with_the_simple_one(corpus: Path) -
         assert answer.counters == counters
 
 
+@pytest.mark.system
 def test_words_are_counted_and_indexed_though_workers_are_killed_and_stopped(
     corpus: Path, tmp_path: Path
 ) -> None:
@@ -151,6 +152,7 @@ def test_input_that_cannot_be_read_is_named(corpus: Path, monkeypatch: pytest.Mo
         live.corpus.pack(corpus, corpus / "run")
 
 
+@pytest.mark.system
 def test_the_command_says_what_is_wrong_with_its_input(project: Path) -> None:
     process = start(project, "--input", "nowhere", "--solution", "reference")
     output, _ = process.communicate(timeout=60)
@@ -158,6 +160,7 @@ def test_the_command_says_what_is_wrong_with_its_input(project: Path) -> None:
     assert "nowhere does not exist" in output
 
 
+@pytest.mark.system
 def test_a_mistyped_command_keeps_the_previous_outputs(project: Path) -> None:
     output = project / ".distlab/live/lab1_mapreduce/store/out"
     output.parent.mkdir(parents=True)
@@ -169,6 +172,7 @@ def test_a_mistyped_command_keeps_the_previous_outputs(project: Path) -> None:
     assert [file.name for file in output.parents[2].glob("*.earlier")] == []
 
 
+@pytest.mark.system
 def test_unfinished_parts_are_named(project: Path, corpus: Path) -> None:
     process = start(project, "--input", str(corpus))
     output, _ = process.communicate(timeout=60)
@@ -177,6 +181,7 @@ def test_unfinished_parts_are_named(project: Path, corpus: Path) -> None:
     assert "Traceback" not in output
 
 
+@pytest.mark.system
 def test_ctrl_c_leaves_no_process_and_says_what_is_kept(project: Path, corpus: Path) -> None:
     process = start(project, "--input", str(corpus), "--solution", "reference")
     assert process.stdout is not None

@@ -7,6 +7,7 @@ import pytest
 from tests.live.helpers import said_by_live
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_a_real_group_keeps_its_promises(tmp_path: Path, solution: str) -> None:
     said = said_by_live(tmp_path, "--lab", "2", "--part", "g", "--solution", solution)

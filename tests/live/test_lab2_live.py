@@ -6,6 +6,8 @@ import pytest
 
 from tests.live.helpers import said_by_live
 
+pytestmark = pytest.mark.system
+
 
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_the_whole_log_survives_real_kills(tmp_path: Path, solution: str) -> None:
@@ -15,7 +17,6 @@ def test_the_whole_log_survives_real_kills(tmp_path: Path, solution: str) -> Non
     assert "group g: generation" in said
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_real_servers_survive_real_kills(tmp_path: Path, solution: str) -> None:
     said = said_by_live(tmp_path, "--lab", "2", "--solution", solution, "--part", "d")
@@ -23,7 +24,6 @@ def test_real_servers_survive_real_kills(tmp_path: Path, solution: str) -> None:
     assert said.count("killed (kill -9)") == 2
 
 
-@pytest.mark.nightly
 def test_real_brokers_survive_a_real_kill(tmp_path: Path) -> None:
     said = said_by_live(tmp_path, "--lab", "2", "--solution", "reference", "--part", "c")
     assert "ok      RL-S1" in said

@@ -7,7 +7,7 @@ import pytest
 from tests.live.helpers import said_by_live
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 def test_real_producers_keep_their_promises(tmp_path: Path, solution: str) -> None:
     said = said_by_live(tmp_path, "--lab", "2", "--part", "f", "--solution", solution)

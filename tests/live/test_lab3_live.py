@@ -7,6 +7,8 @@ import pytest
 
 from tests.live.helpers import said_by_live
 
+pytestmark = pytest.mark.system
+
 
 def test_lab_1_jobs_complete_although_node_manager_and_master_are_killed(tmp_path: Path) -> None:
     corpus = tmp_path / "corpus"
@@ -22,7 +24,6 @@ def test_lab_1_jobs_complete_although_node_manager_and_master_are_killed(tmp_pat
         assert f"ok      {promise}" in said
 
 
-@pytest.mark.nightly
 def test_containers_go_where_their_labels_say_though_a_machine_dies(tmp_path: Path) -> None:
     said = said_by_live(tmp_path, "--lab", "3", "--part", "a", "--solution", "alternative")
     assert "ok      SC-S4" in said

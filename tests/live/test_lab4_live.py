@@ -35,7 +35,7 @@ RUNS = {
 }
 
 
-@pytest.mark.repetitive
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("part", "solution"),
     [*((part, "reference") for part in RUNS), *((part, "alternative") for part in "acde")],

@@ -18,6 +18,8 @@ from distlab.live import ControlSocket, Live
 from tests.cli.kept_log import until
 from tests.cli.kept_sql import Server, directly, everywhere, postgres, prepared
 
+pytestmark = pytest.mark.system
+
 PHASES = {
     "statements": Doing("teller", "send", "Begin", 3),
     "work": Doing("db2", "send", "Worked", 3),
@@ -109,7 +111,6 @@ def running(folder, members, victim, phase):
         assert live.incarnation(victim) == before + 1
 
 
-@pytest.mark.nightly
 @pytest.mark.timeout(900)
 @pytest.mark.parametrize("solution", ["reference", "alternative"])
 @pytest.mark.parametrize("in_postgres", [(), ("db2",), ("db1", "db2")], ids=len)

@@ -2,11 +2,14 @@
 
 from __future__ import annotations
 
+import pytest
+
 from distlab.core import MS, SECOND
 from distlab.grade.solution import load_lab, load_solution
 from distlab.live import Live
 
 
+@pytest.mark.system
 def test_a_real_job_survives_kill_9() -> None:
     lab = load_lab("5")
     solution = load_solution(lab, lab.part("D3"), "reference")

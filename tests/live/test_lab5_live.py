@@ -13,6 +13,7 @@ from tests.labs.solutions import sent
 from tests.live.helpers import said_by_live
 
 
+@pytest.mark.system
 def test_a_real_job_commits_what_a_batch_run_finds(tmp_path: Path) -> None:
     said = said_by_live(tmp_path, "--lab", "5", "--solution", "reference")
     assert "ok      ST-S3" in said
@@ -21,7 +22,7 @@ def test_a_real_job_commits_what_a_batch_run_finds(tmp_path: Path) -> None:
     assert "lag" in said
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_every_fault_strikes_although_the_log_is_complete_early(tmp_path, monkeypatch) -> None:
     """On a slow machine, restarts take most of the time in which the log is written."""
     solution, _ = load_whole(load_lab("5"), "reference")

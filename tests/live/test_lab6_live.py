@@ -6,6 +6,8 @@ import pytest
 
 from tests.live.helpers import said_by_live
 
+pytestmark = pytest.mark.system
+
 
 def test_recipes_keep_their_promises_on_an_ensemble_whose_processes_die(tmp_path: Path) -> None:
     said = said_by_live(tmp_path, "--lab", "6", "--solution", "reference")
@@ -14,7 +16,6 @@ def test_recipes_keep_their_promises_on_an_ensemble_whose_processes_die(tmp_path
     assert "stopped (SIGSTOP)" in said
 
 
-@pytest.mark.nightly
 def test_the_work_queue_keeps_its_promises_when_workers_die(tmp_path: Path) -> None:
     said = said_by_live(tmp_path, "--lab", "6", "--part", "e2", "--solution", "alternative")
     assert "ok      PT-S5" in said

@@ -16,7 +16,7 @@ from distlab.ray.cluster_utils import Cluster
 MB = 1 << 20
 CAPACITY = 8 * MB
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(300)]
 
 
 @pytest.fixture(scope="module", autouse=True)

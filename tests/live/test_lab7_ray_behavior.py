@@ -15,7 +15,7 @@ import pytest
 import distlab.ray as ray
 from distlab.grade.solution import root
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(300)]
 
 
 @pytest.fixture(scope="module", autouse=True)

@@ -21,7 +21,7 @@ from tools import ray_examples
 MB = 1 << 20
 FAR = {"far": 1}
 
-pytestmark = pytest.mark.timeout(300)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(300)]
 
 
 @pytest.fixture

@@ -15,6 +15,8 @@ import pytest
 from tests.cli.kept_log import ROOT, HttpProject, until
 from tests.live.helpers import eventually, processes
 
+pytestmark = pytest.mark.system
+
 
 class Playground(HttpProject):
     lab = "lab8_tail"

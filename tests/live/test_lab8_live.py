@@ -7,6 +7,8 @@ from distlab.grade.live import perform
 from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind, Trace
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture(scope="module")
 def finished(tmp_path_factory):

@@ -21,6 +21,7 @@ def finished(tmp_path_factory):
     return report, runs[0], live.judge
 
 
+@pytest.mark.system
 def test_the_reference_passes_although_servers_and_raft_nodes_are_killed(finished):
     report, run, _ = finished
     assert report.is_passed, report

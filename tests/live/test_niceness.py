@@ -28,6 +28,7 @@ def begin(descriptor):
         pipe.write(SESSION.read_text())
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not SESSION.exists(), reason="this system does not schedule by session")
 def test_the_session_of_a_fork_server_has_its_niceness():
     assert run_python("-c", PROGRAM).stdout.split()[1:] == ["nice", "19"]

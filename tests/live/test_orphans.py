@@ -142,6 +142,8 @@ SLEEPER = """
 import time
 import distlab.live.system.parent_death
 
+pytestmark = pytest.mark.system
+
 def prepare():
     distlab.live.system.parent_death._libc = None
 

@@ -5,6 +5,8 @@ import pytest
 
 from distlab.live.system import ports
 
+pytestmark = pytest.mark.system
+
 
 def test_spare_ports_differ_and_are_below_those_that_the_kernel_assigns():
     found = list(islice(ports.spare_ports(), 20))

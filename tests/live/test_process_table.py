@@ -15,6 +15,7 @@ def source(request, monkeypatch):
         monkeypatch.setattr(process_table, "has_proc", lambda: False)
 
 
+@pytest.mark.system
 def test_a_process_that_outlives_its_shell_is_a_survivor(source):
     command = ["sh", "-c", "sleep 600 > /dev/null & echo $!"]
     with subprocess.Popen(command, stdout=subprocess.PIPE, process_group=0) as shell:
@@ -26,6 +27,7 @@ def test_a_process_that_outlives_its_shell_is_a_survivor(source):
         os.kill(orphan, signal.SIGKILL)
 
 
+@pytest.mark.system
 def test_the_descendants_are_those_that_were_started(source):
     before = set(process_tree.descendants())
     command = ["sh", "-c", "exec 3<&0; cat <&3 & echo $!; wait"]

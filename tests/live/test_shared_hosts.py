@@ -35,6 +35,7 @@ def listening():
     return sorted(subprocess.check_output(["ss", "-Hltn"], text=True).splitlines())
 
 
+@pytest.mark.system
 def test_the_users_ssh_settings_do_not_break_the_login(machines, tmp_path):
     (tmp_path / "ssh_config").write_text(f"""
         IgnoreUnknown UseKeychain
@@ -60,6 +61,7 @@ def test_the_users_ssh_settings_do_not_break_the_login(machines, tmp_path):
     assert found.level == "ok", found
 
 
+@pytest.mark.system
 def test_a_shared_connection_is_used_and_left_as_it_was(machines, tmp_path):
     host = read_hosts(tmp_path / "hosts.toml")[0]
     settings = f"ControlPath {tmp_path}/%p\nLocalForward {HOST}:8888 {HOST}:8888"
@@ -74,6 +76,7 @@ def test_a_shared_connection_is_used_and_left_as_it_was(machines, tmp_path):
         assert listening() == before
 
 
+@pytest.mark.system
 def test_doctor_reports_each_way_to_refuse_forwarding(machines, tmp_path):
     hosts = [Host(f"10.81.0.{n}", sys.executable) for n in (13, 23, 33)]  # see the sshd_config
     for host in hosts:
@@ -82,6 +85,7 @@ def test_doctor_reports_each_way_to_refuse_forwarding(machines, tmp_path):
         assert "refuses port forwarding" in found.text
 
 
+@pytest.mark.system
 def test_only_the_ports_that_are_busy_on_the_host_are_replaced(machines, tmp_path):
     def create():
         ports = free_ports("abc", "", 7000).values()
@@ -99,7 +103,7 @@ def test_only_the_ports_that_are_busy_on_the_host_are_replaced(machines, tmp_pat
     assert not playground.about  # no warning, so all three were forwarded
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_kafka_has_transactions_on_all_hosts_and_outlasts_the_first(machines, tmp_path):
     kafka = pytest.importorskip("confluent_kafka")
     admin = pytest.importorskip("confluent_kafka.admin")
@@ -144,6 +148,7 @@ def test_kafka_has_transactions_on_all_hosts_and_outlasts_the_first(machines, tm
             assert errors == [None] * 3
 
 
+@pytest.mark.system
 def test_a_crash_of_the_agent_is_our_bug(tmp_path):
     host = Host("here", sys.executable, HOST, directory=str(tmp_path), command=())
     with closing(Fleet([host], "lab", tmp_path)) as fleet:
@@ -155,6 +160,7 @@ def test_a_crash_of_the_agent_is_our_bug(tmp_path):
             fleet.check()
 
 
+@pytest.mark.system
 def test_a_host_that_is_lost_during_the_checks_is_not_a_blocked_port(tmp_path):
     exits = "import os, runpy, socket, sys; socket.create_connection = lambda *a, **k: os._exit(1)"
     command = (sys.executable, "-c", f"{exits}; runpy.run_module(sys.argv[-1], None, '__main__')")

@@ -21,6 +21,7 @@ def shared(cluster, **others):
     return Cluster({**members, **others})
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("proxied", [False, True])
 def test_a_message_within_a_process_waits_for_the_senders_sync(proxied):
     record = frozenset((Kind.SYNCED, Kind.DELIVER))
@@ -32,11 +33,13 @@ def test_a_message_within_a_process_waits_for_the_senders_sync(proxied):
     assert kinds.index(Kind.SYNCED) < kinds.index(Kind.DELIVER)
 
 
+@pytest.mark.system
 def test_a_session_within_a_process_carries_more_than_its_window_in_order():
     with Live(shared(STREAM), record=frozenset()) as live:
         assert ask(live, "source", streamer.Stream(3_000)) == Ok(3_000)
 
 
+@pytest.mark.system
 def test_killing_one_node_kills_its_process_and_all_its_nodes_restart():
     with Live(shared(KV, outside=KV.members["client"])) as live:
         assert ask(live, "client", kv.Write("x", "1")) == Ok()
@@ -46,6 +49,7 @@ def test_killing_one_node_kills_its_process_and_all_its_nodes_restart():
     assert sorted(event.node for event in live.trace.of(Kind.CRASH)) == ["client", "store"]
 
 
+@pytest.mark.system
 def test_pausing_one_node_pauses_its_process_until_it_is_healed():
     with Live(shared(KV)) as live:
         live.pause("store", MINUTE)
@@ -56,6 +60,7 @@ def test_pausing_one_node_pauses_its_process_until_it_is_healed():
         assert [row.state for row in live.rows()] == ["up", "up"]
 
 
+@pytest.mark.system
 def test_an_error_is_reported_for_its_own_node_only():
     with Live(shared(KV), keep_going=True) as live:
         live.call("client", streamer.Stream(1))
@@ -63,6 +68,7 @@ def test_an_error_is_reported_for_its_own_node_only():
         assert [failure.address for failure in live.failures] == ["client"]
 
 
+@pytest.mark.system
 def test_a_kill_from_outside_is_a_failure_of_every_node_of_the_process():
     with Live(shared(KV), keep_going=True) as live:
         os.kill(live.pid("store"), signal.SIGKILL)

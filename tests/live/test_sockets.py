@@ -47,6 +47,7 @@ def test_the_socket_directory_is_private_and_is_removed(temporary: Path) -> None
     assert list(temporary.iterdir()) == []
 
 
+@pytest.mark.system
 def test_a_killed_processs_directory_is_removed_by_the_next_run(temporary: Path) -> None:
     process, left = held_by_another(temporary)
     with socket_folder():
@@ -58,6 +59,7 @@ def test_a_killed_processs_directory_is_removed_by_the_next_run(temporary: Path)
         assert list(temporary.iterdir()) == [folder]
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("length", range(60, 110, 7))
 def test_socket_paths_fit_with_any_temporary_directory(
     length: int, temporary: Path, monkeypatch: pytest.MonkeyPatch

@@ -17,6 +17,8 @@ from distlab.grade.playground import HOST
 from distlab.grade.playground.status_page import StatusPage
 from tests.cli.kept_log import PATIENCE, Project, until
 
+pytestmark = pytest.mark.system
+
 WAIT = PATIENCE * 1000
 
 

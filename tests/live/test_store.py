@@ -72,6 +72,7 @@ def test_a_link_that_was_killed_between_its_steps_is_finished(tmp_path: Path) ->
     assert [path.name for path in tmp_path.iterdir()] == ["b"]
 
 
+@pytest.mark.system
 def test_of_many_processes_one_wins_each_key(tmp_path: Path) -> None:
     program = (
         "import sys; from pathlib import Path; from distlab.live.storage.store import FolderStore\n"
@@ -89,6 +90,7 @@ def test_of_many_processes_one_wins_each_key(tmp_path: Path) -> None:
     assert won == [sum(text == me * 1000 for text in contents) for me in "abc"]
 
 
+@pytest.mark.system
 def test_kill_9_leaves_every_object_whole_or_absent(tmp_path: Path) -> None:
     program = (
         "import sys; from pathlib import Path; from distlab.live.storage.store import FolderStore\n"

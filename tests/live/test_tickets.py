@@ -73,6 +73,7 @@ class Desk(Node):
         self.finish(ticket, Ok((ticket, self.begin(operation))))
 
 
+@pytest.mark.system
 def test_the_operations_that_a_node_begins_also_get_new_tickets(tmp_path):
     def run():
         with Live(Cluster({"desk": Member(Desk)}), tickets_in=tmp_path) as live:

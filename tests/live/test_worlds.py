@@ -31,6 +31,8 @@ from distlab.trace import EVERYTHING, Kind, Trace
 from tests.live.helpers import COUNTER, ECHO, KV, MINUTE, STREAM, ask
 from tests.programs import counter, echo, kv, ledger, streamer
 
+pytestmark = pytest.mark.system
+
 Call = tuple[str, Operation]
 
 WEATHER = {Kind.SEND, Kind.DELIVER, Kind.DROP, Kind.TIMER, Kind.LOG, Kind.WRITE, Kind.PROBE}

@@ -19,6 +19,7 @@ def boxes(lane):
     return [(bar["detail"], bar["isTentative"]) for bar in lane["bars"]]
 
 
+@pytest.mark.system
 def test_an_isolated_leaders_entry_stays_uncommitted_and_is_replaced(browser, tmp_path):
     with opened(browser, tmp_path, "play", "--lab", "2", "--scene", "raft") as (page, _):
         seek(page, 500_000)
@@ -56,6 +57,7 @@ def test_terms_and_epochs_are_found_in_any_structure(solution):
     assert shown.count("offset 0, epoch 1") == shown.count("index 1, term 1: no-op") == 3
 
 
+@pytest.mark.system
 def test_a_killed_leader_is_replaced_and_catches_up(browser, tmp_path):
     command = "live", "--lab", "2", "--keep", "--solution", "reference"
     with opened(browser, tmp_path, *command) as (page, _):

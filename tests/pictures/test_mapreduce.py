@@ -2,6 +2,8 @@
 
 import re
 
+import pytest
+
 from distlab.grade.live import staged
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
@@ -36,6 +38,7 @@ def reduce(key, values):
 """
 
 
+@pytest.mark.system
 def test_the_timeline_has_the_accepted_attempts_of_a_run_with_a_crash(browser, tmp_path):
     options = "--lab", "1", "--scene", "straggler", "--solution", "alternative"
     with opened(browser, tmp_path, "play", *options) as (page, _):
@@ -55,6 +58,7 @@ def test_the_timeline_has_the_accepted_attempts_of_a_run_with_a_crash(browser, t
     assert [lane["labels"] for lane in shown["Tasks"].values()] == [["9 of 9"], ["5 of 5"]]
 
 
+@pytest.mark.system
 def test_ones_own_job_survives_a_kill_on_the_page(browser, tmp_path):
     gate = tmp_path / "gate"
     (tmp_path / "job.py").write_text(WAITING_JOB.format(gate=str(gate)))
@@ -92,6 +96,7 @@ def test_a_checked_run_offers_to_kill_only_its_workers(tmp_path):
     ]
 
 
+@pytest.mark.system
 def test_the_progress_line_stops_counting_a_lost_map_output(browser, tmp_path):
     gate = tmp_path / "gate"
     (tmp_path / "job.py").write_text(ENDLESS_JOB.format(gate=str(gate)))

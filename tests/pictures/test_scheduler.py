@@ -3,9 +3,13 @@
 import json
 import subprocess
 
+import pytest
+
 from tests.cli.kept_log import Project, until
 from tests.command_line import COMMAND
 from tests.pictures.pages import MARKUP, opened, picture, picture_when, press, seek
+
+pytestmark = pytest.mark.system
 
 
 def test_an_overcommitted_node_is_drawn(browser, tmp_path):

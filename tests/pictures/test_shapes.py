@@ -24,6 +24,7 @@ TEXT = "\"'></title><img src=x>\udcff"
 LABEL = Label(TEXT, detail=TEXT)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     "shape",
     [

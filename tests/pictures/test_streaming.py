@@ -7,6 +7,8 @@ import pytest
 from tests.cli.kept_log import until
 from tests.pictures.pages import MARKUP, opened, picture, picture_when, press, seek
 
+pytestmark = pytest.mark.system
+
 JOB = """
 from distlab.streams import read_jsonl, tumbling
 

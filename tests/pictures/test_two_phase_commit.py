@@ -23,6 +23,7 @@ def step_to_the_decision(page):
     pytest.fail("the coordinator never committed")
 
 
+@pytest.mark.system
 def test_an_abort_without_a_decision_is_drawn(browser, tmp_path):
     with opened(browser, tmp_path, *SCENE, "mutant:aborts-at-last") as (page, _):
         step_to_the_decision(page)
@@ -68,6 +69,7 @@ def test_a_card_follows_the_real_state(solution, moves, state):
     assert card["state"]["summary"][TXN].text == state
 
 
+@pytest.mark.system
 def test_a_blocked_sql_transaction_survives_a_kill(browser, tmp_path):
     project = Project(tmp_path)
 

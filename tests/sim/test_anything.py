@@ -113,7 +113,6 @@ def test_connect_and_disconnect_notifications_alternate(runs: list[Any]) -> None
             is_open[key] = event.kind == "connect"
 
 
-@pytest.mark.slow
 def test_every_sent_fact_is_durable() -> None:
     """Each fact was synced before it was sent, so it must survive every crash."""
     told = 0

@@ -5,14 +5,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-import pytest
-
 from benchmarks.simulator.raft import cluster_of, run_schedule
 
 ROOT = Path(__file__).parents[2]
 
 
-@pytest.mark.slow
 def test_its_schedules_elect_replicate_and_keep_rafts_promises() -> None:
     committed, crashes = 0, 0
     for seed in range(25):
@@ -28,7 +25,6 @@ def test_its_schedules_elect_replicate_and_keep_rafts_promises() -> None:
     assert crashes > 50
 
 
-@pytest.mark.slow
 def test_it_measures_every_simulator_or_says_why_not(tmp_path: Path) -> None:
     file = tmp_path / "figures.json"
     command = [sys.executable, "-m", "benchmarks.simulator", "--quick", "--json", file]

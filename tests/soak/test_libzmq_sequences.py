@@ -19,6 +19,7 @@ KNOWN = {
 """The sequences that meet one of the differences in docs/programs.md."""
 
 
+@pytest.mark.system
 @pytest.mark.timeout(3600)
 @pytest.mark.parametrize("generate", [settled, burst])
 def test_only_the_known_sequences_differ(generate):

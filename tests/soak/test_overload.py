@@ -12,7 +12,7 @@ import pytest
 from tests.cli.kept_log import until
 from tests.cli.kept_systems import Databases, Keys, Log, Scheduler, Stream, Znodes, system_in
 
-pytestmark = pytest.mark.timeout(900)
+pytestmark = [pytest.mark.system, pytest.mark.timeout(900)]
 WRITES = {Log: 20_000, Scheduler: 400, Databases: 100, Stream: 20_000, Znodes: 10, Keys: 300}
 
 

@@ -8,6 +8,7 @@ from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("lab", "part", "name"), [("2", "g", "k"), ("4", "f", "c")])
 def test_a_slow_coordinator_is_killed_and_replaced(tmp_path, lab, part, name):
     solution, _ = load_whole(load_lab(lab), "reference")

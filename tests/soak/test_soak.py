@@ -40,6 +40,7 @@ def cut_power(system, choose):
         system.crash(name, choose.uniform(2, 4))
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("kind", [Log, Coordination, Shards, Payments, Pipeline])
 def test_memory_stays_bounded_and_nothing_acknowledged_is_lost(kind, tmp_path):
     if issubclass(kind, Log) and not shutil.which("kcat"):

@@ -3,6 +3,7 @@
 import time
 from contextlib import suppress
 
+import pytest
 import redis
 
 from distlab.check import linear
@@ -12,6 +13,7 @@ from tests.live.namespaces import machines as machines
 from tests.live.test_hosts import check_under_faults
 
 
+@pytest.mark.system
 def test_lab_9_stays_linearizable_behind_ssh_forwards(machines, tmp_path):
     def perform(n, operation):
         with suppress(redis.RedisError), store.gateway(f"m{n + 1}", socket_timeout=5) as client:

@@ -20,7 +20,6 @@ from tests.steps.student import Student
 
 WRONG_SIZE = ("scheduling", "a.sizes[part]", "a.sizes[0]")
 NO_RESENDING = ("worker", "in self.reports.items():", "in ():")
-NIGHTLY = pytest.mark.nightly
 
 
 @pytest.fixture
@@ -72,6 +71,7 @@ def test_an_invalid_step_is_refused(student, step):
         replace(student.part, steps=[step])
 
 
+@pytest.mark.system
 def test_a_failed_step_gets_the_usual_report_and_the_hints(student):
     student.write_steps(1, 2, 3, 4)
     student.save(edits=[WRONG_SIZE])
@@ -87,7 +87,7 @@ def test_a_failed_step_gets_the_usual_report_and_the_hints(student):
     assert said(student, "hint", 0).startswith("1B, step 5")
 
 
-@NIGHTLY
+@pytest.mark.system
 def test_a_call_of_a_later_stub_is_named(student):
     student.write_steps(1, 2, 3)
     student.save(edits=[("scheduling", "for task in tasks if", "for task in table.tasks if")])
@@ -95,7 +95,7 @@ def test_a_call_of_a_later_stub_is_named(student):
     assert "2 of 15 steps of part B" in said(student, "grade")
 
 
-@NIGHTLY
+@pytest.mark.system
 def test_steps_change_no_points_and_their_runs_can_be_replayed(student):
     student.write_steps(*range(1, 16))
     student.save(edits=[NO_RESENDING])
@@ -112,7 +112,7 @@ def test_steps_change_no_points_and_their_runs_can_be_replayed(student):
     assert "step" not in said(student, "grade --part 1b", 0)
 
 
-@NIGHTLY
+@pytest.mark.system
 @pytest.mark.parametrize("selection", ["--part=1b", "--lab=1"])
 def test_watch_checks_only_the_steps_of_the_edited_part(student, selection):
     def next_screen():
@@ -168,7 +168,7 @@ def test_without_our_solution_the_cause_is_sought_in_the_step(student, monkeypat
     assert {"on_idle", "on_poll"} <= {place.function for place in cause.places}
 
 
-@NIGHTLY
+@pytest.mark.system
 def test_a_finished_part_leaves_no_step_to_hint_at_or_to_replay(student):
     student.write_steps(1, 2, 3, 4)
     student.save(edits=[WRONG_SIZE])

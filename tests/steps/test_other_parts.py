@@ -17,6 +17,7 @@ def report(student, modules, *options, **changes):
     return " ".join(output_of(student.project, "grade", *options, code=1).split())
 
 
+@pytest.mark.system
 def test_a_first_file_is_acknowledged_and_the_second_comes_next(tmp_path):
     student = Student(tmp_path, "1A")
     text = report(student, ["partition"])
@@ -26,12 +27,13 @@ def test_a_first_file_is_acknowledged_and_the_second_comes_next(tmp_path):
     assert "docs/labs/lab1-sorting.md" in text
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_the_overview_counts_such_a_part_as_begun(tmp_path):
     overview = report(Student(tmp_path, "1A"), ["partition"], "--seed=1")
     assert "parts B, C, D, E not started" in overview
 
 
+@pytest.mark.system
 def test_tests_behind_an_unwritten_function_still_get_a_result(tmp_path):
     student = Student(tmp_path, "2G1")
     student.written = {"assignors.round_robin", *student.helpers}
@@ -40,7 +42,7 @@ def test_tests_behind_an_unwritten_function_still_get_a_result(tmp_path):
         assert f"{row}Javadoc: round-robin" in output_of(tmp_path, "grade", "--part=2g1", code=1)
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_an_untouched_part_gets_no_credit_for_an_earlier_one(tmp_path):
     text = report(Student(tmp_path, "3E1"), [])
     assert "Begin in" in text

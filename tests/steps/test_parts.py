@@ -38,7 +38,6 @@ def test_each_step_passes_once_it_is_written_and_no_sooner(tmp_path, name):
     assert student.written == student.sizes.keys(), "no check needs these helpers"
 
 
-@pytest.mark.nightly
 @pytest.mark.parametrize("body", ["return 1 / 0", "return None"])
 def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, body):
     student = Student(tmp_path, name)
@@ -64,7 +63,6 @@ def mistakes_of(name):
     return mistakes
 
 
-@pytest.mark.repetitive
 def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
     """For a step that extends functions, the mistake is the code as it was before that step."""
     student = Student(tmp_path, name)

@@ -9,7 +9,7 @@ from distlab.course.publish.skeleton import without_markers
 from tests.command_line import output_of, run_distlab
 from tests.steps.student import ROOT, Student, parts_with_steps
 
-pytestmark = [pytest.mark.nightly, pytest.mark.timeout(900)]
+pytestmark = pytest.mark.timeout(900)
 COURSE = """
 name = "Steps"
 timezone = "UTC"
@@ -39,6 +39,7 @@ def release(tmp_path_factory):
     return build_release(tmp_path_factory.mktemp("course"), "bare")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", parts_with_steps())
 def test_all_steps_pass_once_the_files_that_they_ask_for_are_written(release, tmp_path, name):
     student = Student(shutil.copytree(release, tmp_path / "project"), name)

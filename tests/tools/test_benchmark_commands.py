@@ -8,6 +8,8 @@ import pytest
 
 from benchmarks.mapreduce import main as mapreduce
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).resolve().parents[2]
 RELEASED = """checkers checkers_public coordination coordination_judged explorer live log log_kafka mapreduce quorum
 real_systems scheduler scheduler_day simulator streaming transactions waiting"""

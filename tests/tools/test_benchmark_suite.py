@@ -38,6 +38,7 @@ def test_systems_take_turns_and_each_round_starts_with_another(recorder):
     assert recorder.measurements.tables["rate"].rows == {"row": {"a": [1, 4, 5], "b": [2, 3, 6]}}
 
 
+@pytest.mark.system
 def test_a_missing_or_failing_peer_is_recorded_and_the_others_go_on(recorder):
     samples = iter([{"rate": 5}])
     systems = {
@@ -83,6 +84,7 @@ def test_a_benchmark_is_stopped_with_its_daemons_at_the_time_limit(suite, tmp_pa
     assert not Path("/proc", pid.read_text().strip()).exists()
 
 
+@pytest.mark.system
 def test_a_failed_benchmark_does_not_stop_the_next_and_a_rerun_keeps_the_others(suite, monkeypatch):
     real = main.command_for
     monkeypatch.setattr(
@@ -106,6 +108,7 @@ def test_every_lab_has_a_benchmark():
     assert all(main.parse([f"--lab={lab}"]).names for lab in range(15))
 
 
+@pytest.mark.system
 def test_an_unknown_benchmark_is_refused():
     command = [str(Path(sys.executable).with_name("distlab")), "bench", "--smoke", "--only=lgo"]
     done = subprocess.run(command, capture_output=True, text=True, timeout=60)

@@ -66,6 +66,7 @@ def test_the_script_parses_on_python_3_6() -> None:
     ast.parse(SCRIPT.read_text(), feature_version=(3, 6))
 
 
+@pytest.mark.system
 def test_an_old_python_gets_a_sentence_and_the_fix(tree: Path) -> None:
     result = run(tree, "sys.version_info = (3, 9, 2, 'final', 0)")
     assert result.returncode == 3
@@ -75,6 +76,7 @@ def test_an_old_python_gets_a_sentence_and_the_fix(tree: Path) -> None:
     ]
 
 
+@pytest.mark.system
 def test_an_old_python_hands_over_to_a_newer_one(tree: Path) -> None:
     programs = tree / "programs"
     programs.mkdir()
@@ -86,6 +88,7 @@ def test_an_old_python_hands_over_to_a_newer_one(tree: Path) -> None:
     assert result.stdout == f"handed over: {tree / 'tools' / 'bootstrap.py'}\n"
 
 
+@pytest.mark.system
 def test_a_shim_with_no_python_behind_it_is_passed_over(tree: Path) -> None:
     programs = tree / "programs"
     programs.mkdir()
@@ -97,6 +100,7 @@ def test_a_shim_with_no_python_behind_it_is_passed_over(tree: Path) -> None:
     assert "not chosen" not in result.stderr
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("missing", [("venv",), ("ensurepip", "pip"), ("venv", "ensurepip", "pip")])
 def test_a_python_without_venv_gets_a_sentence_and_the_fix(
     tree: Path, missing: tuple[str, ...]
@@ -108,6 +112,7 @@ def test_a_python_without_venv_gets_a_sentence_and_the_fix(
     assert "Traceback" not in result.stderr
 
 
+@pytest.mark.system
 def test_on_debian_the_fix_names_the_package(tree: Path) -> None:
     programs = tree / "programs"
     programs.mkdir()
@@ -138,6 +143,7 @@ def test_install_methods_are_ordered(
     assert bootstrap.choose() == ways
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("environment", "pip_conf", "uv_toml", "first"),
     [
@@ -172,6 +178,7 @@ def test_a_pip_only_index_makes_pip_the_first_method(
     assert bootstrap.choose()[0] == first
 
 
+@pytest.mark.system
 def test_a_failed_install_method_falls_back_to_the_next(
     monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str], tree: Path
 ) -> None:
@@ -195,6 +202,7 @@ def test_a_failed_install_method_falls_back_to_the_next(
     assert not (tree / ".venv/stamp").exists()
 
 
+@pytest.mark.system
 def test_where_no_python_may_write_bytecode_it_is_written_once(
     monkeypatch: pytest.MonkeyPatch, tree: Path
 ) -> None:
@@ -210,6 +218,7 @@ def test_where_no_python_may_write_bytecode_it_is_written_once(
     assert list(tree.glob("grading/__pycache__/judges.*.pyc"))
 
 
+@pytest.mark.system
 def test_what_an_installer_says_is_shown_without_its_noise(
     capfd: pytest.CaptureFixture[str],
 ) -> None:
@@ -224,6 +233,7 @@ def test_what_an_installer_says_is_shown_without_its_noise(
 # ------------------------------------------------------------------ up-to-date checks
 
 
+@pytest.mark.system
 def test_a_current_stamp_costs_nothing(tree: Path) -> None:
     stamp = write_stamp(tree)
     os.utime(stamp, (0, 0))
@@ -232,6 +242,7 @@ def test_a_current_stamp_costs_nothing(tree: Path) -> None:
     assert stamp.stat().st_mtime > 0
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("changed", ["requirements.lock", "pyproject.toml"])
 def test_a_changed_lock_or_project_is_reinstalled(tree: Path, changed: str) -> None:
     write_stamp(tree)
@@ -240,18 +251,21 @@ def test_a_changed_lock_or_project_is_reinstalled(tree: Path, changed: str) -> N
     assert run(tree, lacks("venv", "ensurepip", "pip")).returncode == 3
 
 
+@pytest.mark.system
 def test_an_environment_without_its_interpreter_is_recreated(tree: Path) -> None:
     write_stamp(tree)
     (tree / ".venv" / "bin" / "python").unlink()
     assert run(tree, lacks("venv", "ensurepip", "pip")).returncode == 3
 
 
+@pytest.mark.system
 def test_the_student_stamp_does_not_satisfy_the_developer_setup(tree: Path) -> None:
     write_stamp(tree)
     result = run(tree, "sys.argv.append('--dev'); " + lacks("venv", "ensurepip", "pip"))
     assert result.returncode == 3
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("option", "held"),
     [
@@ -274,6 +288,7 @@ def test_an_environment_satisfies_the_smaller_setups(
     assert sorted(file.name for file in (tree / ".venv").glob("stamp*")) == sorted(held)
 
 
+@pytest.mark.system
 def test_the_docs_environment_keeps_used_icons_and_is_recreated_for_developers(
     monkeypatch: pytest.MonkeyPatch, tree: Path
 ) -> None:
@@ -315,6 +330,7 @@ def test_the_locks_agree_on_what_they_share() -> None:
     assert students < tail < developers
 
 
+@pytest.mark.system
 def test_a_failed_install_shows_its_output_and_leaves_no_stamp(tree: Path) -> None:
     stamp = write_stamp(tree)
     programs = tree / "programs"
@@ -328,6 +344,7 @@ def test_a_failed_install_shows_its_output_and_leaves_no_stamp(tree: Path) -> No
     assert not stamp.exists()
 
 
+@pytest.mark.system
 def test_an_environment_from_another_place_is_noticed(
     monkeypatch: pytest.MonkeyPatch, tree: Path
 ) -> None:
@@ -358,6 +375,7 @@ def installed(tree: Path) -> None:
     python.chmod(0o755)
 
 
+@pytest.mark.system
 @pytest.mark.usefixtures("installed")
 def test_make_runs_the_script_only_when_something_is_newer(tree: Path) -> None:
     stamp = write_stamp(tree)
@@ -366,6 +384,7 @@ def test_make_runs_the_script_only_when_something_is_newer(tree: Path) -> None:
     assert "bootstrap.py" in plan(tree, "setup")
 
 
+@pytest.mark.system
 @pytest.mark.usefixtures("installed")
 def test_make_sets_a_moved_tree_up_again(tree: Path) -> None:
     write_stamp(tree)
@@ -374,6 +393,7 @@ def test_make_sets_a_moved_tree_up_again(tree: Path) -> None:
     assert "bootstrap.py" in plan(moved, "setup")
 
 
+@pytest.mark.system
 def test_clean_removes_a_site_only_if_it_was_built(tree: Path) -> None:
     (tree / "site").mkdir()
     (tree / "site/index.html").write_text("my home page")
@@ -382,6 +402,7 @@ def test_clean_removes_a_site_only_if_it_was_built(tree: Path) -> None:
     assert " site " in plan(tree, "clean")
 
 
+@pytest.mark.system
 def test_make_repairs_an_environment_whose_path_file_is_skipped(tree: Path) -> None:
     """Python skips it when iCloud has flagged it as hidden, which is the same as its absence."""
     shutil.rmtree(tree / ".venv")

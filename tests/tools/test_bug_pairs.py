@@ -25,13 +25,13 @@ def lines_about(pair: Pair) -> list[str]:
     return [line for line in done.stdout.splitlines() if line.startswith(str(pair))]
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 @pytest.mark.parametrize("pair", PAIRS, ids=str)
 def test_a_bug_loses_points_on_top_of_a_variant(pair: Pair) -> None:
     assert lines_about(pair) == []
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_harmless_pair_gets_full_points() -> None:
     pair = Pair("9", "E", "retries-damaged-merge-forever", "scrubs-rarely")
     assert lines_about(pair) == [f"{pair}  # harmless"]

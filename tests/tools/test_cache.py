@@ -38,6 +38,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("path", FILES)
 def test_only_changes_visible_to_grading_invalidate_the_cache(project: Path, path: str) -> None:
     before = cache.inputs_of("lab3_jobs")
@@ -120,6 +121,7 @@ def test_an_incomplete_result_is_rebuilt(tmp_path: Path, monkeypatch: pytest.Mon
         cache.kept("pages", "2", fails)
 
 
+@pytest.mark.system
 def test_pages_do_without_the_workbench_where_npm_fails(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

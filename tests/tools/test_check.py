@@ -1,4 +1,4 @@
-"""An interrupted ``make test`` reports the interruption and stops its children. ``make check`` meets its time limit."""
+"""An interrupted check stops its children, and every check says what it did not check."""
 
 import os
 import shutil
@@ -9,9 +9,8 @@ import time
 from pathlib import Path
 
 import pytest
-import yaml
 
-from tools import check, steps
+from tools import check, steps, touched
 from tools.pythons import VERSIONS
 
 ROOT = Path(__file__).resolve().parents[2]
@@ -22,10 +21,12 @@ from tools import check
 code = "import os, sys, time; open(sys.argv[1], 'w').write(str(os.getpid())); time.sleep(60)"
 steps = [check.Step(name, ("python", "-c", code, f"{sys.argv[1]}/{name}")) for name in ("one", "two")]
 check.all_rows = lambda: [tuple(steps)]
+check.usable_cores = lambda: 2
 sys.exit(check.main())
 """
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])
 def test_ctrl_c_ends_in_a_sentence_and_leaves_no_process(
     number: signal.Signals, tmp_path: Path
@@ -51,24 +52,51 @@ def test_ctrl_c_ends_in_a_sentence_and_leaves_no_process(
             os.kill(int(file.read_text()), 0)
 
 
-def test_a_partial_run_is_not_a_success(capsys: pytest.CaptureFixture[str]) -> None:
-    def step(name: str, code: str, sums_up: bool = True) -> check.Step:
-        return check.Step(name, ("python", "-c", f"import sys, time; {code}"), sums_up=sums_up)
-
-    some = step("some", f"print('1 of 2'); sys.exit({steps.PARTLY})")
-    endless = step("endless", "time.sleep(60)", sums_up=False)
-    assert check.pass_all((some,))
-    assert check.pass_all((endless,), time.monotonic() + 3)
-    assert not check.pass_all((step("wrong", "print('a fault'); sys.exit(1)"),))
-    lines = [line.split() for line in capsys.readouterr().out.splitlines()]
-    assert [(line[0], line[1], line[-1]) for line in lines] == [
-        ("part", "some", "2"),
-        ("part", "endless", "stopped"),
-        ("a", "fault", "fault"),
-        ("FAIL", "wrong", "CPU"),
+@pytest.mark.system
+def test_make_check_fails_with_a_step_and_names_what_it_did_not_run(monkeypatch, capsys) -> None:
+    rows = [(check.Step("lint", ("false",)),), (check.Step("tests", ("true",)), check.TYPES)]
+    monkeypatch.setattr(check, "touched_rows", lambda changed: rows)
+    monkeypatch.setattr(touched, "changed_files", lambda since: [])
+    monkeypatch.setattr(signal, "signal", lambda *_: None)
+    assert check.main(["--touched"]) == 1
+    assert capsys.readouterr().out.splitlines()[-3:] == [
+        "Not reached: tests, types",
+        "0 passed, 0 failed, 0 skipped; these checks failed: lint",
+        "Only the steps above ran. Run .ci/run for the other tests and graders.",
     ]
 
 
+@pytest.mark.parametrize(
+    ("changed", "names"),
+    [
+        ("src/distlab/sim/disk.py", []),  # `make test` has these tests
+        ("tests/sim/test_disk.py", []),
+        ("tests/check/test_linear.py", ["sweeps"]),
+        ("src/distlab/hosted/process.py tests/hosted/test_threads.py", ["tests/hosted"]),
+        (
+            "tests/hosted/test_threads.py tests/hosted/test_deleted.py",
+            ["tests/hosted/test_threads.py"],
+        ),
+        ("solutions/lab2_log/reference/raft.py labs/lab10_leaderless/a.py", ["lab10", "lab2"]),
+        ("docs/js/a.js README.md", ["tests/docs", "javascript"]),
+    ],
+)
+def test_make_check_runs_the_tests_next_to_a_change(changed, names) -> None:
+    assert [step.name for step in check.touched_rows(changed.split())[-1]] == [*names, "types"]
+
+
+@pytest.mark.system
+def test_no_more_steps_run_than_there_are_cores_apart_from_nice_ones(tmp_path) -> None:
+    def step(name, script, niceness=0):
+        return check.Step(name, ("sh", "-c", f"cd {tmp_path}; {script}"), niceness=niceness)
+
+    first = step("first", "until [ -e nice ]; do sleep 0.01; done; sleep 0.2; echo 1 >> log")
+    row = first, step("second", "echo 2 >> log"), step("nice", "touch nice", niceness=19)
+    assert check.pass_all(row, at_once=1)
+    assert (tmp_path / "log").read_text() == "1\n2\n"
+
+
+@pytest.mark.system
 def test_a_step_that_passes_prints_its_slowest_and_its_skipped_tests(tmp_path, capsys) -> None:
     (tmp_path / "test_one.py").write_text("import pytest\ndef test_one(): pytest.skip('no Go')")
     command = (*check.PYTEST, *check.DURATIONS, "--durations-min=0", "-ra", str(tmp_path))
@@ -79,6 +107,7 @@ def test_a_step_that_passes_prints_its_slowest_and_its_skipped_tests(tmp_path, c
     assert skipped.endswith("no Go")
 
 
+@pytest.mark.system
 def test_steps_of_a_lane_run_in_order_next_to_other_lanes_and_after_a_failure(tmp_path) -> None:
     def step(name, lane, script):
         return check.Step(name, ("sh", "-c", f"cd {tmp_path}; {script}"), lane=lane)
@@ -89,6 +118,7 @@ def test_steps_of_a_lane_run_in_order_next_to_other_lanes_and_after_a_failure(tm
     assert (tmp_path / "log").read_text() == "1\n2\n"
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not Path("/proc").exists(), reason="daemons are found through /proc")
 def test_a_step_that_ends_by_itself_leaves_no_daemon(tmp_path) -> None:
     lock = tmp_path / "lock"
@@ -97,37 +127,33 @@ def test_a_step_that_ends_by_itself_leaves_no_daemon(tmp_path) -> None:
     subprocess.run(["flock", "--wait=20", lock, "true"], check=True)
 
 
+@pytest.mark.system
 def test_a_step_whose_program_is_missing_fails(capsys) -> None:
     assert not check.pass_all((check.Step("javascript", ("no-such-npm",)),))
     assert "no-such-npm" in capsys.readouterr().out.splitlines()[0]
 
 
-def files_of(*tiers):
-    """Return the test files of each pytest step, together with the step's marker expression."""
-    found = []
-    for step in (step for tier in tiers for row in tier for step in row):
-        if step.command[0] != "pytest":
-            continue
-        words = step.command
-        ignored = tuple(word.partition("=")[2] for word in words if word.startswith("--ignore="))
-        marker = words[words.index("-m") + 1] if "-m" in words else ""
-        for file in ROOT.glob("tests/**/test_*.py"):
-            name = file.relative_to(ROOT).as_posix()
-            paths = {name, *map(str, Path(name).parents)}
-            if name in words or (paths & set(words) and not paths & set(ignored)):
-                found.append((name, marker))
-    return found
+def test_the_gate_has_every_file_once() -> None:
+    commands = [step.command for row in (*check.quick_rows(), *check.gate_rows()) for step in row]
+    for file in ROOT.glob("tests/**/test_*.py"):
+        name = file.relative_to(ROOT).as_posix()
+        paths = {name, *map(str, Path(name).parents)}
+        ignoring = {f"--ignore={path}" for path in paths}
+        running = [
+            words
+            for words in commands
+            if words[: len(check.IN_THE_GATE)] == check.IN_THE_GATE
+            and paths & set(words)
+            and not ignoring & set(words)
+        ]
+        assert len(running) == 1, name
 
 
-def test_the_other_tiers_run_exactly_the_tests_that_the_second_does_not() -> None:
-    names = sorted(file.relative_to(ROOT).as_posix() for file in ROOT.glob("tests/**/test_*.py"))
-    found = files_of(check.quick_rows(), check.ci_rows(), check.third_rows())
-    first = (["not nightly"], ["not slow and not nightly", "slow and not nightly"])
-    for name in names:
-        markers = [marker for file, marker in found if file == name]
-        assert markers in ([[""]] if name.startswith(check.SOAK) else first), name
+def test_the_nightly_run_has_the_large_sweeps() -> None:
+    assert str(ROOT / "tests/labs/test_failure_models.py") in check.large_tests().command
 
 
+@pytest.mark.system
 @pytest.mark.parametrize(("code", "word"), [(steps.FOUND, "found"), (1, "FAIL")])
 def test_the_findings_of_a_search_are_shown_and_only_its_own_error_fails(capsys, code, word):
     search = check.Step("seeds", ("sh", "-c", f"echo seed 7; exit {code}"), sums_up=True)
@@ -135,14 +161,7 @@ def test_the_findings_of_a_search_are_shown_and_only_its_own_error_fails(capsys,
     assert capsys.readouterr().out.split()[:4] == ["seed", "7", word, "seeds"]
 
 
-def test_github_has_a_job_for_each_step_of_ci() -> None:
-    jobs = yaml.safe_load((ROOT / ".github/workflows/ci.yml").read_text())["jobs"]
-    names = [step.name for row in check.ci_rows() for step in row]
-    assert sorted(jobs["linux"]["strategy"]["matrix"]["step"]) == sorted(
-        ["make test", *names, "second tier"]
-    )
-
-
+@pytest.mark.system
 def test_the_last_line_counts_the_tests_of_all_steps(tmp_path, capsys) -> None:
     (tmp_path / "test_one.py").write_text(
         "import pytest\n"
@@ -152,11 +171,12 @@ def test_the_last_line_counts_the_tests_of_all_steps(tmp_path, capsys) -> None:
         "def test_error(no_such_fixture): pass\n"
     )
     row = [check.Step(name, (*check.PYTEST, str(tmp_path))) for name in ("one", "two")]
-    assert not check.check_rows([(*row, check.Step("lint", ("false",)))], is_quick=True)
+    assert not check.check_rows([(*row, check.Step("lint", ("false",)))])
     last = capsys.readouterr().out.splitlines()[-1]
     assert last == "2 passed, 4 failed, 2 skipped; these checks failed: lint"
 
 
+@pytest.mark.system
 def test_a_running_step_shows_its_progress(capsys) -> None:
     step = check.Step("tests", ("sh", "-c", "echo '.. [  5%]'; echo '.. [ 40%]'; sleep 2"))
     assert check.pass_all((step,), progress_seconds=0)
@@ -164,11 +184,11 @@ def test_a_running_step_shows_its_progress(capsys) -> None:
 
 
 def test_every_python_version_is_tested() -> None:
-    rows = check.third_rows()
-    tested = {step.command[-1] for row in rows for step in row if "tools.pythons" in step.command}
+    tested = {step.command[-1] for step in check.other_pythons()}
     assert tested | {f"{sys.version_info.major}.{sys.version_info.minor}"} >= set(VERSIONS)
 
 
+@pytest.mark.system
 @pytest.mark.skipif(not shutil.which("actionlint"), reason="there is no actionlint here")
 def test_the_workflows_are_valid() -> None:
     files = list(ROOT.glob(".github/workflows/*.yml"))

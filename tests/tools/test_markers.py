@@ -1,31 +1,37 @@
-"""The first two tiers divide the tests between them by fixed rules, and allow no skipped test."""
+"""The markers divide the tests by what they use, and CI allows no skipped test."""
 
 import re
 
 import pytest
 
 from tests.interpreter import run_python
-from tools import skips
-from tools.selection import SECOND_TIER
+from tools import markers, skips
 from tools.steps import ROOT
 
-CASES = """
+pytestmark = pytest.mark.system
+
+USES = """
+import os, socket, subprocess, threading
 import pytest
 
-@pytest.mark.repetitive
-@pytest.mark.parametrize("n", range(9))
-def test_repetitive(n): pass
+@pytest.fixture
+def server():
+    with socket.create_server(("127.0.0.1", 0)):
+        yield
 
-@pytest.mark.parametrize("solution", ["reference", "alternative"])
-def test_both(solution): pass
+def test_nothing(): pass
+def test_program(): subprocess.run(["true"])
+def test_shell(): os.system("true")
+def test_fixture(server): pass
+def test_thread():
+    thread = threading.Thread(target=subprocess.run, args=[["true"]])
+    thread.start()
+    thread.join()
 
-@pytest.mark.parametrize("solution", ["alternative"])
-def test_one(solution): pass
-
-@pytest.mark.nightly
-def test_slow(): pass
-
-def test_loop(share): print("<", *share(range(9)), ">")
+@pytest.mark.system
+def test_marked(server): pass
+@pytest.mark.system
+def test_listed(server): pass
 """
 SKIPS = {
     "in the test": "def test(): pytest.skip('no Node.js')",
@@ -37,67 +43,43 @@ SKIPS = {
 
 
 def pytest_on(project, file, source, *options, code=0, **variables):
-    (project / "pytest.ini").write_text("[pytest]\nmarkers =\n nightly\n repetitive\n protects")
-    (project / file).parent.mkdir(parents=True, exist_ok=True)
-    (project / file).write_text(source)
-    plugins = ("-p", "tools.selection", "-p", "tools.skips")
+    settings = "[pytest]\ntestpaths = tests/quick\nmarkers =\n system\n protects"
+    listed = 'points = ["test_a.py::test_listed"]'
+    for name, text in {"pytest.ini": settings, markers.PROTECTING: listed, file: source}.items():
+        (project / name).parent.mkdir(parents=True, exist_ok=True)
+        (project / name).write_text(text)
+    plugins = ("-p", "tools.markers", "-p", "tools.skips")
     command = ("-m", "pytest", *plugins, *options, str(project))
     return run_python(*command, code=code, **variables).stdout
 
 
-def test_each_case_runs_in_one_of_two_tiers(tmp_path):
-    def run(marker):
-        output = pytest_on(tmp_path, "test_a.py", CASES, "-rA", "-m", marker)
-        return re.findall(r"^PASSED .*::test_(.*)", output, re.M), re.findall("< (.*) >", output)
-
-    assert run("not nightly") == (
-        ["repetitive[0]", "repetitive[7]", "both[reference]", "one[alternative]", "loop[sample]"],
-        ["0 7"],
-    )
-    others = [f"repetitive[{n}]" for n in (1, 2, 3, 4, 5, 6, 8)]
-    assert run("nightly") == (
-        [*others, "both[alternative]", "slow", "loop[rest]"],
-        ["1 2 3 4 5 6 8"],
-    )
+def names(outcome, output):
+    return re.findall(rf"^{outcome} \S*::test_(\w+)", output, re.M)
 
 
-def test_a_listed_file_is_in_the_second_tier_except_for_its_protecting_tests(tmp_path):
-    source = f"{CASES}@pytest.mark.protects\ndef test_points(): assert False"
-    output = pytest_on(tmp_path, "tests/cli/test_play_a.py", source, "-m", "nightly")
-    assert "15 passed, 1 deselected" in output
+def test_an_unmarked_test_may_not_start_a_program_or_open_a_socket(tmp_path):
+    output = pytest_on(tmp_path, "tests/test_a.py", USES, "-rA", code=1)
+    assert names("FAILED", output) == ["program", "shell", "fixture", "thread"]
+    assert "This test opens a socket, so mark it with @pytest.mark.system." in output
 
 
-def test_every_listed_pattern_matches_a_file():
-    for directory, patterns in SECOND_TIER.items():
-        for pattern in patterns.split():
-            assert list(ROOT.glob(f"tests/{directory}/test_{pattern}.py")), pattern
+def test_a_quick_test_needs_no_marker(tmp_path):
+    assert "7 passed" in pytest_on(tmp_path, "tests/quick/test_a.py", USES)
 
 
-PROTECTING = {
-    "cli/test_live_data": ["lab_9_keeps_every_write", "lab_2_keeps_its_records"],
-    "cli/test_lost_disks": ["no_acknowledged_write_is_lost_silently[2-broker-removed-kill]"],
-    "cli/test_reuse": ["an_edit_regrades", "a_file_that_would_now", "options_graders"],
-    "cli/test_stored_jobs": [""],
-    "cli/test_wheel": ["a_course_has_no_source", "neither_a_course", "the_solutions_are_not"],
-    "course/test_class": ["only_what_changed", "a_corrected_data_file", "a_part_is_reused"],
-    "course/test_leak_check": [""],
-    "grader/test_graders": [
-        "the_solutions_and_the_last_variant_pass_every_part[lab2_log]",
-        "every_known_bug_is_caught_by_the_promise_it_breaks[lab2_log]",
-    ],
-    "labs/test_false_alarms": [""],
-}
-"""For each file, how the names of the tests begin that must never move to the second tier."""
+def test_a_listed_test_is_in_the_gate(tmp_path):
+    output = pytest_on(tmp_path, "tests/test_a.py", USES, "-rA", "-m", "system and protects")
+    assert names("PASSED", output) == ["listed"]
 
 
-def test_the_first_tier_protects_points_data_and_withheld_files():
-    files = [str(ROOT / f"tests/{file}.py") for file in PROTECTING]
-    command = ("-m", "pytest", "--collect-only", "--quiet", *files, "-m")
-    first, second = (run_python(*command, mark).stdout for mark in ("not nightly", "nightly"))
-    for file, names in PROTECTING.items():
-        for name in names:
-            assert f"{file}.py::test_{name}" in first
-            assert f"{file}.py::test_{name}" not in second
+def test_every_entry_of_the_list_matches_a_system_test():
+    """Otherwise, renaming a test would silently take it out of the gate."""
+    listed = markers.protecting(ROOT)
+    files = {file for entry in listed for file in ROOT.glob(f"{entry.partition('::')[0]}*")}
+    paths = [str(file) for file in sorted(files) if file.name.startswith("test_")]
+    command = ("-m", "pytest", "--collect-only", "--quiet", "-m", "system and protects", *paths)
+    tests = run_python(*command).stdout.splitlines()
+    assert [entry for entry in listed if not any(one.startswith(entry) for one in tests)] == []
 
 
 @pytest.mark.parametrize("how", SKIPS)

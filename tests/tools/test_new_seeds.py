@@ -20,7 +20,7 @@ def test_a_round_has_every_program_once_and_each_grading_has_its_own_seed():
     assert ("2", "E", "variant:skips-numbers") in programs
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_grading_that_loses_points_is_kept(tmp_path):
     toygrader.tree(tmp_path)
     (tmp_path / KEPT).parent.mkdir(parents=True)

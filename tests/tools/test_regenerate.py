@@ -63,6 +63,7 @@ def toy(up_to_date, tmp_path):
     return type(up_to_date)(shutil.copytree(up_to_date.root, tmp_path / "tree"))
 
 
+@pytest.mark.system
 def test_comments_and_a_new_version_change_no_other_file(toy):
     for name in ("judges", "mutants"):
         edit(toy.root / TOY / f"storing/{name}.py", "\n\n", "\n\n# A comment.\n")
@@ -74,6 +75,7 @@ def test_comments_and_a_new_version_change_no_other_file(toy):
     assert files_of(toy) == before
 
 
+@pytest.mark.system
 def test_missing_measurements_are_recorded(toy):
     before = files_of(toy)
     for name in ("costs.json", "needs.json", "witnesses.jsonl"):
@@ -85,6 +87,7 @@ def test_missing_measurements_are_recorded(toy):
     assert after[witnesses].count(b"\n") == before[witnesses].count(b"\n")
 
 
+@pytest.mark.system
 def test_a_cost_is_replaced_only_if_it_is_far_from_the_new_count(toy):
     file = toy.root / TOY / "costs.json"
     costs = json.loads(file.read_text())
@@ -128,6 +131,7 @@ def test_live_coverage_without_a_part_or_a_run_is_outdated(grading_of_lab_0, ent
     assert live_coverage.is_outdated(load_lab("0"))
 
 
+@pytest.mark.system
 def test_a_failing_generator_is_named_and_its_output_is_shown(capsys):
     with pytest.raises(click.ClickException, match="'drawings' failed"):
         regenerate.run("drawings", "tools.missing")

@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).resolve().parents[2]
 BIN = Path(sys.executable).parent
 
@@ -89,7 +91,6 @@ def test_the_layer_contracts_hold(tree: Path) -> None:
     assert broken_contracts(tree) == set()
 
 
-@pytest.mark.repetitive
 @pytest.mark.parametrize(
     ("module", "imported", "contract"),
     [

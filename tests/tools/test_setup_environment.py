@@ -26,6 +26,7 @@ def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return root
 
 
+@pytest.mark.system
 def test_pip_keeps_its_source_but_installs_into_the_environment(
     project: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -50,6 +51,7 @@ def test_pip_keeps_its_source_but_installs_into_the_environment(
     assert not elsewhere.exists()
 
 
+@pytest.mark.system
 def test_proxy_and_index_settings_keep_their_precedence(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -65,6 +67,7 @@ def test_proxy_and_index_settings_keep_their_precedence(
     assert "PYTHONPATH" not in environment
 
 
+@pytest.mark.system
 def test_an_existing_environment_is_repaired_for_the_c_locale(
     project: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -87,7 +90,7 @@ def test_a_path_in_another_encoding_gets_advice(
     assert "move the project" in capfd.readouterr().err
 
 
-@pytest.mark.nightly
+@pytest.mark.system
 def test_a_real_setup_works_in_other_locales(tmp_path: Path) -> None:
     project = tmp_path / "课程 é"
     for name in ("src", "grading", "labs", "solutions", "tools"):

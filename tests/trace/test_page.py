@@ -18,8 +18,6 @@ from distlab.trace.page.model import as_plain
 from tests.cli.samples import message, stale_read, trace_of
 from tests.trace.test_text import CRASHES, storm
 
-pytestmark = pytest.mark.slow
-
 DECISIVE = ".halo"
 
 
@@ -80,6 +78,7 @@ def test_states_are_stored_as_changes() -> None:
     }
 
 
+@pytest.mark.system
 def test_diverging_runs_match_up_to_the_divergence(tmp_path: Path, page: Page) -> None:
     trace, nodes, evidence = stale_read()
     other = [
@@ -104,6 +103,7 @@ def test_diverging_runs_match_up_to_the_divergence(tmp_path: Path, page: Page) -
 # -- in a browser -----------------------------------------------------------------------------------------------------
 
 
+@pytest.mark.system
 def test_the_run_is_drawn_with_what_went_wrong(tmp_path: Path, page: Page) -> None:
     show(page, tmp_path, stale())
     assert words(page, ".heads span") == ["c1", "n1", "n2", "n3", "c2"]
@@ -114,6 +114,7 @@ def test_the_run_is_drawn_with_what_went_wrong(tmp_path: Path, page: Page) -> No
     assert "the decisive event" in page.inner_text("#panel")
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("trace", [stale_read()[0], trace_of(CRASHES), storm(3, 5)])
 def test_past_and_future_are_those_of_the_clocks(tmp_path: Path, page: Page, trace: Trace) -> None:
     show(page, tmp_path, Run(trace))
@@ -133,6 +134,7 @@ def test_past_and_future_are_those_of_the_clocks(tmp_path: Path, page: Page, tra
             }
 
 
+@pytest.mark.system
 def test_a_click_says_what_happened_and_why(tmp_path: Path, page: Page) -> None:
     lines = {"18": ["labs/lab3_register/register.py:42", "self.send(sender, Val(self.value))"]}
     states = {"17": [{"value": "0", "asked": "0"}, {"value": "0", "asked": "1"}]}
@@ -147,6 +149,7 @@ def test_a_click_says_what_happened_and_why(tmp_path: Path, page: Page) -> None:
     assert "Get" in page.inner_text("#panel h2")
 
 
+@pytest.mark.system
 def test_the_run_can_be_navigated_by_keyboard(tmp_path: Path, page: Page) -> None:
     show(page, tmp_path, stale())
 
@@ -167,6 +170,7 @@ def test_the_run_can_be_navigated_by_keyboard(tmp_path: Path, page: Page) -> Non
     assert page.locator(".chosen").count() == 0
 
 
+@pytest.mark.system
 def test_gaps_open(tmp_path: Path, page: Page) -> None:
     trace = storm(3, 5)
     show(page, tmp_path, Run(trace, Head(evidence=(trace.events[-1].id,))))
@@ -177,6 +181,7 @@ def test_gaps_open(tmp_path: Path, page: Page) -> None:
     assert page.locator(".row").count() == 10
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("width", [400, 1400])
 def test_it_fits_the_window(tmp_path: Path, page: Page, width: int) -> None:
     page.set_viewport_size({"width": width, "height": 800})
@@ -189,6 +194,7 @@ def test_it_fits_the_window(tmp_path: Path, page: Page, width: int) -> None:
     assert box["x"] + box["width"] <= width
 
 
+@pytest.mark.system
 def test_two_thousand_events_can_be_walked_through(tmp_path: Path, page: Page) -> None:
     rows = [
         (n * 100, f"n{n % 7}", Kind.TIMER, 0, "", message("Tick", number=n)) for n in range(2000)
@@ -200,6 +206,7 @@ def test_two_thousand_events_can_be_walked_through(tmp_path: Path, page: Page) -
     assert "number 49" in " ".join(page.inner_text("#panel").split())
 
 
+@pytest.mark.system
 def test_every_event_has_a_text_description(tmp_path: Path, page: Page) -> None:
     show(page, tmp_path, stale())
     page.click("summary")
@@ -208,6 +215,7 @@ def test_every_event_has_a_text_description(tmp_path: Path, page: Page) -> None:
     assert page.locator("#list tr").count() == len(stale().trace.events)
 
 
+@pytest.mark.system
 def test_without_a_script_it_says_so(tmp_path: Path, browser: Browser) -> None:
     context = browser.new_context(java_script_enabled=False)
     plain = context.new_page()

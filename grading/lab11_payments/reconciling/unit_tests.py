@@ -6,8 +6,8 @@ from collections import Counter
 
 from hypothesis import strategies as st
 
+from distlab.grade.costs import comparisons
 from distlab.grade.laws import law
-from distlab.grade.limits.meters import comparisons
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import require
 from grading.lab11_payments.reconciling.model import (

@@ -30,6 +30,7 @@ from distlab.core.objects import Objects
 from distlab.core.values import MS
 from distlab.grade.lab import Lab, Stage, UnitTest
 from distlab.grade.limits.meters import Lines
+from distlab.grade.limits.meters import comparisons as comparisons
 from distlab.grade.limits.meters import entries as entries
 from distlab.grade.limits.meters import entries_with_tables as entries_with_tables
 from distlab.grade.project.layout import root

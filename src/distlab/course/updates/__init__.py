@@ -1,1 +1,1 @@
-"""Installs a release over an earlier one, and merges it with the user's work."""
+"""Tells the user's work from what was installed, and merges it with a later release."""

@@ -122,6 +122,11 @@ class Outside:
         self._lives.append(Outside(self._prepare, self.classes, self._fork_server))
         return self._lives[-1]
 
+    def restart_clocks(self) -> None:
+        """Count the CPU seconds of each process of this run from now on."""
+        for each in (self, *self._lives):
+            each.link.restart_clock()
+
     def _end_lives(self) -> None:
         while self._lives:
             self._lives.pop().close()

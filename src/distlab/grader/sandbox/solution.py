@@ -76,7 +76,7 @@ class SandboxedSolution(Solution):
 
     def restart_limit(self) -> None:
         super().restart_limit()
-        self._outside.link.restart_clock()
+        self._outside.restart_clocks()
 
     def unit_test_limit(self, unit_test: UnitTest) -> float:
         return TIMED_LIMIT if unit_test.is_timed else UNIT_TEST_LIMIT
