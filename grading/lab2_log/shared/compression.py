@@ -51,18 +51,40 @@ def first_since(blob: bytes, timestamp: int) -> tuple[int, int] | None:
     return next(((record.offset, record.timestamp) for record in found), None)
 
 
+def is_undated(blob: bytes) -> bool:
+    """Return whether the batch's header evidently lacks the maximum timestamp."""
+    *_, first, latest, _, _, _, _ = HEADER.unpack_from(blob)
+    return latest < max(first, 0)
+
+
+def latest_timestamp(blob: bytes) -> int:
+    """Return the greatest timestamp of the batch's records, or the header's best guess if they cannot be decoded."""
+    try:
+        return max((record.timestamp for record in decoded(blob)), default=-1)
+    except (Corrupt, UnreadableBatch):
+        return max(HEADER.unpack_from(blob)[7:9])
+
+
 def records_of(blob: bytes) -> tuple[int, tuple[Record, ...]]:
     """Return the attributes and the records of one batch, or raise ``Corrupt`` or :class:`UnreadableBatch`."""
+    attributes = HEADER.unpack_from(blob)[5]
+    if not attributes & CODEC_MASK:
+        return attributes, unseal(blob).records
+    checked_head(blob)
+    return attributes, decoded(blob)
+
+
+def decoded(blob: bytes) -> tuple[Record, ...]:
+    """Return the batch's records without verifying its CRC, or raise ``Corrupt`` or :class:`UnreadableBatch`."""
     base_offset, _, _, _, _, attributes, _, base_timestamp, *_, count = HEADER.unpack_from(blob)
     codec = attributes & CODEC_MASK
     if not codec:
-        return attributes, unseal(blob).records
-    checked_head(blob)
+        return unpack_records(blob[HEADER.size :], count, base_offset, base_timestamp)
     if codec not in DECOMPRESSORS:
         raise UnreadableBatch("UNSUPPORTED_COMPRESSION_TYPE")
     try:
         data = DECOMPRESSORS[codec](blob[HEADER.size :], MAX_DECOMPRESSED_BYTES)
-        return attributes, unpack_records(data, count, base_offset, base_timestamp)
+        return unpack_records(data, count, base_offset, base_timestamp)
     except TooLarge:
         raise UnreadableBatch("RECORD_LIST_TOO_LARGE") from None
     except (zlib.error, Corrupt, IndexError):

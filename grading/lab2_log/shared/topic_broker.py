@@ -6,15 +6,19 @@ each topic on its disk, so it discards the old logs even if it was down during t
 
 from __future__ import annotations
 
+import contextlib
+
 from msgspec import Struct, structs
 
-from distlab.core import SECOND, Address, Message, Timer
+from distlab.core import MS, SECOND, Address, Message, Timer
 from distlab.live import WHOLE, inventory_of
+from grading.lab2_log.shared.cleaning import Cleaning
 from grading.lab2_log.shared.client import batches_in
-from grading.lab2_log.shared.compression import is_rewritable
+from grading.lab2_log.shared.compression import is_undated, latest_timestamp
 from grading.lab2_log.shared.last_replica import LOST_FILES, LogEnd, LogEnds, QueryLogEnds
 from grading.lab2_log.shared.topic_configs import log_config
-from grading.lab2_log.shared.topics import Announcement, LiveTopics, topic_of
+from grading.lab2_log.shared.topics import Announcement, LiveTopics, ProduceAfterGap, topic_of
+from labs.lab2_log import producers
 from labs.lab2_log.batches import Corrupt
 from labs.lab2_log.broker import Broker
 from labs.lab2_log.brokers import (
@@ -23,15 +27,13 @@ from labs.lab2_log.brokers import (
     BrokerProbe,
     ListedOffset,
     ListOffsets,
-    LogConfig,
     Replica,
 )
+from labs.lab2_log.producing import OUT_OF_ORDER_SEQUENCE, UNKNOWN_PRODUCER_ID, Origin, origin_of
 from labs.lab2_log.replicas import Partition
 
 IDS = "topic.ids"
 CLEAN_EVERY = 1 * SECOND
-CHECK_AT_ONCE = 1 << 20
-"""The number of bytes of a compacted partition that the broker inspects in one round of cleaning."""
 
 
 class StoredTopic(Struct, frozen=True):
@@ -45,14 +47,10 @@ class Clean(Timer, frozen=True):
     """A periodic timer for applying retention and compaction to the topics that have configs."""
 
 
-class Cleaning(Struct):
-    """The retention and compaction state of one partition."""
+class Inspect(Timer, frozen=True):
+    """A timer for continuing with a partition that had too many new batches for one round of cleaning."""
 
-    config: LogConfig
-    checked: int = 0
-    """The offset below which compaction can rewrite all batches without losing information."""
-    files: int = 0
-    """The number of files that the log had after its last compaction."""
+    partition: str
 
 
 class TopicBroker(Broker):
@@ -134,12 +132,11 @@ class TopicBroker(Broker):
         self.on_leader_and_isr(announcement.news, sender)
         if name in self.partitions and self.address in self.partitions[name].isr:
             self.end_copying_log(name)
-        if topic.configs and name in self.partitions and name not in self.cleanings:
-            config = log_config(self.config.log, topic.configs)
-            self.cleanings[name] = Cleaning(config)
-            self.partitions[name].log.config = structs.replace(
-                config, retention_bytes=None, retention_time=None, compact=False
-            )
+        if name in self.partitions and name not in self.cleanings:
+            log = self.partitions[name].log
+            config = log_config(self.config.log, topic.configs) if topic.configs else log.config
+            self.cleanings[name] = Cleaning(config, log.end)
+            log.config = self.cleanings[name].between_rounds()
 
     def has_log_of_deleted_topic(self, announcement: Announcement, sender: Address) -> bool:
         """Decide by the log's epochs, because its topic's ID was lost, or has never been stored."""
@@ -190,54 +187,63 @@ class TopicBroker(Broker):
     # -- retention and compaction -------------------------------------------------------------------------------------
 
     def on_clean(self, timer: Clean) -> None:
-        """Run the log's maintenance with the topic's configs and a clock in milliseconds.
-
-        The solution's own maintenance timer must not apply these configs, because its clock is in microseconds.
-        """
         for name, cleaning in self.cleanings.items():
-            partition = self.partitions[name]
-            if cleaning.config.compact:
-                self.check_batches(partition, cleaning)
-            log, usual = partition.log, partition.log.config
-            # Compact after the log has started a new segment. Uncommitted records must not replace older ones.
-            is_due = (
-                cleaning.config.compact
-                and cleaning.checked == log.end == partition.high_watermark
-                and cleaning.files != len(self.disk.files(f"{name}/"))
-            )
-            config = structs.replace(cleaning.config, compact=is_due)
-            if is_due or config.retention_bytes is not None or config.retention_time is not None:
-                log.config = config
-                log.tend(self.disk, self.now() // 1000)
-                log.config = usual
-            if is_due:
-                cleaning.files = len(self.disk.files(f"{name}/"))
+            if cleaning.is_needed:
+                self.on_inspect(Inspect(name))
         fired = self.monotonic() - 10 * SECOND
         self.partition_timers = {t: due for t, due in self.partition_timers.items() if due > fired}
         self.set_timer(timer, CLEAN_EVERY)
 
-    def check_batches(self, partition: Partition, cleaning: Cleaning) -> None:
-        """Inspect the next committed batches, and stop compacting the partition if one cannot be rewritten."""
-        log = partition.log
-        cleaning.checked = min(max(cleaning.checked, log.start), log.end)
-        for head, batch in batches_in(log.read(self.disk, cleaning.checked, CHECK_AT_ONCE)):
-            if head.next_offset > partition.high_watermark:
-                return
-            if not is_rewritable(batch):
-                cleaning.config = structs.replace(cleaning.config, compact=False)
-                return
-            cleaning.checked = head.next_offset
+    def on_inspect(self, timer: Inspect) -> None:
+        cleaning, partition = self.cleanings[timer.partition], self.partitions[timer.partition]
+        if cleaning.inspect(self.disk, partition, self.now() // 1000):
+            cleaning.clean(self.disk, partition, self.now() // 1000)
+        else:
+            self.set_timer(timer, 1 * MS)
 
     # -- requests -----------------------------------------------------------------------------------------------------
 
+    def on_produce_after_gap(self, asked: ProduceAfterGap, sender: Address) -> None:
+        """Enter the batch's missing predecessor into the producers' table, so that the solution accepts the batch."""
+        partition = self.partitions.get(asked.request.partition)
+        origin = origin_of(asked.request.records)
+        if partition and partition.leads and origin and self.has_forgotten(partition, origin):
+            previous = structs.replace(origin, sequence=origin.sequence - 1, count=1)
+            producers.note(partition.producers, previous, max(0, partition.log.end - 1))
+        self.on_produce(asked.request, sender)
+
+    def has_forgotten(self, partition: Partition, origin: Origin) -> bool:
+        """Return whether the log may have lost the producer's batches just before this one."""
+        error, _ = producers.examine(partition.producers, origin)
+        if error != OUT_OF_ORDER_SEQUENCE:
+            return error == UNKNOWN_PRODUCER_ID
+        # Only compaction can remove a producer's later batches and keep an earlier one.
+        if not (cleaning := self.cleanings.get(partition.name)) or not cleaning.config.compact:
+            return False
+        stored = (origin_of(batch) for _, batch in partition.log.batches(self.disk))
+        own = (one for one in stored if one and one.producer_id == origin.producer_id)
+        return all((one.epoch, one.sequence) < (origin.epoch, origin.sequence) for one in own)
+
     def on_list_offsets(self, request: ListOffsets, sender: Address) -> None:
-        """If the solution's search reaches a compressed batch, reply with the offset at which that batch starts."""
-        try:
+        """Use the solution's search, unless it would overlook a batch or cannot decompress one."""
+        partition = self.partitions.get(request.partition)
+        cleaning = self.cleanings.get(request.partition)
+        if partition is None or cleaning is None or not partition.leads:
             super().on_list_offsets(request, sender)
-        except Corrupt:
-            heads = (head for head, _ in self.partitions[request.partition].log.batches(self.disk))
-            found = (head.base_offset for head in heads if head.max_timestamp >= request.timestamp)
-            self.send(sender, ListedOffset(request.id, request.partition, offset=next(found, -1)))
+            return
+        while not cleaning.inspect(self.disk, partition, self.now() // 1000):
+            pass
+        if cleaning.undated is None:
+            with contextlib.suppress(Corrupt):
+                super().on_list_offsets(request, sender)
+                return
+        found = (
+            head.base_offset
+            for head, batch in partition.log.batches(self.disk)
+            if head.max_timestamp >= request.timestamp or is_undated(batch)
+            if latest_timestamp(batch) >= request.timestamp
+        )
+        self.send(sender, ListedOffset(request.id, request.partition, offset=next(found, -1)))
 
     def probe(self) -> BrokerProbe:
         return BrokerProbe(

@@ -7,7 +7,7 @@ import re
 from msgspec import Struct, field
 
 from distlab.core import Message
-from labs.lab2_log.brokers import LeaderAndIsr, PartitionState
+from labs.lab2_log.brokers import LeaderAndIsr, PartitionState, Produce
 
 UNKNOWN_TOPIC = "UNKNOWN_TOPIC_OR_PARTITION"
 TOPIC_EXISTS = "TOPIC_ALREADY_EXISTS"
@@ -82,6 +82,13 @@ class LiveTopics(Message, frozen=True):
 
     revision: int
     topics: tuple[str, ...]
+
+
+class ProduceAfterGap(Message, frozen=True):
+    """A batch whose predecessors were all acknowledged, although the leader's log may no longer have them."""
+
+    id: int
+    request: Produce
 
 
 class Metadata(Message, frozen=True):

@@ -72,18 +72,7 @@ class KafkaGateway(Node):
         self.backend = backend = Backend(
             self.config, lambda to, what: post(partial(self.send, Address(to), what))
         )
-        transactions = self.make_transactions()
-        self.record_requests = self.make_records(transactions)
-        self.job_requests = Jobs(backend, transactions, self.record_requests)
-        self.server = Server(
-            (
-                Topics(backend),
-                Configs(backend),
-                self.record_requests,
-                Groups(backend, transactions.unstable),
-                transactions,
-            )
-        )
+        self.make_services()
         self.loop.run_until_complete(self.server.listen(self.config.own_ports))
 
         def serve() -> None:
@@ -93,6 +82,14 @@ class KafkaGateway(Node):
                 post(partial(_fail, error))
 
         Thread(target=serve, name="clients", daemon=True).start()
+
+    def make_services(self) -> None:
+        backend, transactions = self.backend, self.make_transactions()
+        self.record_requests = self.make_records(transactions)
+        self.job_requests = Jobs(backend, transactions, self.record_requests)
+        groups = Groups(backend, transactions.unstable)
+        services = Topics(backend), Configs(backend), self.record_requests, groups, transactions
+        self.server = Server(services)
 
     def make_transactions(self) -> NoTransactions:
         return NoTransactions()

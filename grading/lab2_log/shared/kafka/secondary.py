@@ -27,6 +27,7 @@ class RelayBatch(Message, frozen=True):
     acks: int
     timeout: int
     batch: bytes
+    after_gap: bool
 
 
 class BatchRelayed(Message, frozen=True):
@@ -42,7 +43,7 @@ async def append_relayed(
     try:
         transactions.verify(asked.transactional_id, asked.producer_id, asked.partition)
         leader = backend.leader(asked.partition)
-        offset = await records.append(leader, asked.partition, asked, asked.batch)
+        offset = await records.append(leader, asked.partition, asked, asked.batch, asked.after_gap)
     except Refused as refused:
         return BatchRelayed(asked.id, error=refused.error)
     return BatchRelayed(asked.id, offset)
@@ -63,14 +64,15 @@ class _TransactionsInLog(NoTransactions):
 
 
 class _RelayingRecords(Records):
-    async def append(self, leader: tuple[str], name: str, request: Any, batch: bytes) -> int:
+    async def append(
+        self, leader: tuple[str], name: str, request: Any, batch: bytes, after_gap: bool = False
+    ) -> int:
         *_, attributes, _, _, _, producer_id, _, _, _ = HEADER.unpack_from(batch)
         if not attributes & TRANSACTIONAL:
-            return await super().append(leader, name, request, batch)
+            return await super().append(leader, name, request, batch, after_gap)
         owner = request.transactional_id or ""
-        question = RelayBatch(
-            self._backend.next_id(), owner, producer_id, name, request.acks, request.timeout, batch
-        )
+        fields = owner, producer_id, name, request.acks, request.timeout, batch, after_gap
+        question = RelayBatch(self._backend.next_id(), *fields)
         return (await self._backend.ask((FIRST_GATEWAY,), question)).offset
 
 

@@ -40,13 +40,13 @@ class PartitionIndex:
     def __init__(self, backend: Backend, partition: str) -> None:
         self._backend, self._partition = backend, partition
         self._reading = asyncio.Lock()
-        self._reset()
+        self._reset(0)
 
-    def _reset(self) -> None:
+    def _reset(self, start: int) -> None:
         self._topic_id = self._backend.topic(self._partition).id
         self._index = TransactionIndex()
-        self._end = 0
-        """The offset up to which the log has been added to the index."""
+        self._start = self._end = start
+        """The offsets from which and up to which the log has been added to the index."""
         self._counts: dict[int, tuple[int, int]] = {}
         """Maps a producer ID to (its markers so far, its batches since the last marker), which part 4F uses as epoch
         and sequence.
@@ -57,22 +57,30 @@ class PartitionIndex:
         ``Refused``.
         """
         async with self._reading:
-            if self._topic_id != self._backend.topic(self._partition).id:
-                self._reset()  # The topic was deleted and created again.
-            self._end = max(self._end, fetched.log_start)
+            # Retention may have deleted markers that the index has not seen, and a new leader's log may begin
+            # earlier. Starting again once half of the indexed log is gone also bounds the index's size.
+            is_current = self._start <= fetched.log_start <= (self._start + self._end) // 2
+            if not is_current or self._topic_id != self._backend.topic(self._partition).id:
+                self._reset(fetched.log_start)
             if (first := head_at(fetched.records)) is not None and first.base_offset <= self._end:
                 self._learn(fetched.records)
             while (before := self._end) < fetched.high_watermark:
                 question = Fetch(self._backend.next_id(), self._partition, before, LARGEST_BATCH)
                 leader = self._backend.leader(self._partition)
-                self._learn((await self._backend.ask(leader, question, NOT_LEADER)).records)
-                if self._end == before:  # A new leader's high watermark is still behind.
+                more = await self._backend.answer(leader, question)
+                if more is not None and more.leader_epoch == fetched.leader_epoch:
+                    self._learn(more.records)
+                # The leader or its log has changed. Its error would be false for the consumer's own offset.
+                if self._end == before:
                     raise Refused(NOT_LEADER)
         heads = [head for head, _ in batches_in(fetched.records)]
         aborted = self._index.aborted(heads[0].base_offset, heads[-1].next_offset) if heads else ()
-        return self._index.last_stable_offset(fetched.high_watermark), [
-            asdict(one) for one in aborted
-        ]
+        stable = self._index.last_stable_offset(fetched.high_watermark)
+        return max(stable, min(fetched.log_start, fetched.high_watermark)), [*map(asdict, aborted)]
+
+    def open_producers(self) -> list[int]:
+        """Return the IDs of the producers that have a batch after their last marker."""
+        return [producer for producer, (_, batches) in self._counts.items() if batches]
 
     def _learn(self, records: bytes) -> None:
         for head, batch in batches_in(records):
