@@ -19,6 +19,7 @@ from typing import Any
 from distlab.core.objects import Objects
 from distlab.jobs import InputFile, JobFile, UnusableJob, find_files, shown
 from distlab.jobs.mapreduce.kinds import prepared, program_of
+from distlab.jobs.mapreduce.pieces import Piece
 from distlab.jobs.mapreduce.plain import PlainStep
 from distlab.jobs.mapreduce.program import Settings, check_skipped, words_of
 from distlab.jobs.mapreduce.splits import joined, segments_in, splits_of
@@ -202,9 +203,11 @@ def _run_mapreduce(
 ) -> Results:
     job = JobFile(_MODULE)
     program = program_of(Settings(job, words, skip))
-    files: list[tuple[str, Iterable[bytes]]] = [(_LIST, [_text(records)])]
+    files = [Piece(_LIST, [_text(records)])]
     if paths:
-        files = [(str(path), text_of(path, program.encoding)) for path in paths]
+        files = [
+            Piece(str(path), text_of(path, program.encoding), path.stat().st_size) for path in paths
+        ]
     results = Results()
     for number in range(program.steps):
         store = Objects()
@@ -214,13 +217,13 @@ def _run_mapreduce(
         segments = joined(map(segments_in, splits.values()))
         with tempfile.TemporaryDirectory(prefix="distlab-job-") as work:
             settings = Settings(job, words, skip - len(results.skipped), work, number)
-            step = PlainStep(prepared(settings, store, tuple(splits), reduces=1))
+            step = PlainStep(prepared(settings, store, tuple(splits), 1, len(segments)))
             step.run([segments])
         check_skipped(step.skipped, sum(len(each.lines) for each in segments))
         results.counters.update(step.counters)
         results.skipped += step.skipped
         results[:] = (line[:-1].decode(errors="surrogateescape") for line in step.lines)
-        files = [(f"the output of step {number + 1}", step.lines)]
+        files = [Piece(f"the output of step {number + 1}", step.lines)]
     return results
 
 

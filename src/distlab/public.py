@@ -69,6 +69,7 @@ FOR_LAB_AUTHORS = (
     "distlab.jobs.comparison",
     "distlab.jobs.mapreduce.functions",
     "distlab.jobs.mapreduce.kinds",
+    "distlab.jobs.mapreduce.pieces",
     "distlab.jobs.mapreduce.plain",
     "distlab.jobs.mapreduce.program",
     "distlab.jobs.mapreduce.rows",

@@ -16,6 +16,7 @@ import sys
 import tempfile
 import zlib
 from collections.abc import Iterable, Iterator, Sequence
+from itertools import chain, count, islice
 from pathlib import Path
 from random import Random
 from typing import Any, BinaryIO, NamedTuple
@@ -77,45 +78,57 @@ class Adapter(App):
     def _reset(self) -> None:
         self._header: Header | None = None
         self._expected = 0
+        """The number of the split's lines that have not arrived."""
         self._lines: list[bytes] = []
+        self._parts: Iterator[list[tuple[bytes, Any]]] = iter(())
+        """The map task's remaining output."""
         self._values: BinaryIO | None = None
         self._last_key = b""
         self._checksum = 0
 
     def map_batch(self, lines: list[bytes], source: str) -> Iterable[tuple[bytes, Any]]:
-        self._lines += lines
         if self._header is None and lines:
             try:
-                self._header = Header(*json.loads(self._lines.pop(0)))
-                self._expected = sum(count for _, _, count in self._header.ranges)
+                self._header = Header.of(lines[0])
+                self._expected = self._header.lines
             except (ValueError, TypeError):
                 raise runtime_bug("has read the wrong lines of a split") from None
-        if self._header is None or len(self._lines) < self._expected:
+            self._parts, lines = self._map(self._header), lines[1:]
+        if self._header is None:
             return ()
-        if len(self._lines) > self._expected:
+        self._expected -= len(lines)
+        if self._expected < 0:
             raise runtime_bug("has read too many lines of a split")
+        if not self._header.spool:
+            self._lines += lines
+        # Each filler line releases one part of a spool's output, and the last line of any split all the rest.
+        due = len(lines) * bool(self._header.spool) if self._expected else None
         with users_code():
-            return self._map(self._header)
+            return list(chain.from_iterable(islice(self._parts, due)))
 
-    def _map(self, header: Header) -> list[tuple[bytes, Any]]:
+    def _map(self, header: Header) -> Iterator[list[tuple[bytes, Any]]]:
         program = program_of(self._settings)
         segments = header.segments(self._lines)
-        pairs: list[tuple[bytes, Any]] = []
+        checksums, numbers = [0] * self._settings.reduces, count(header.task << 40)
         with self._new_file() as out:
             if program.has_reducer:
-                pairs += self._slices(program, header.task, program.map(header.task, segments))
+                for encoded in program.map_in_parts(header.task, segments):
+                    pairs = list(self._slices(program, numbers, encoded))
+                    for key, piece in pairs:
+                        checksums[key[0]] += zlib.crc32(piece)
+                    yield pairs
             else:
                 program.map_only(header.task, segments, out)
+        while self._expected:  # the task must not end before its input
+            yield []
         manifest = self._finish("map", header.task, out, program)
-        checksums = [0] * self._settings.reduces
-        for key, piece in pairs:
-            checksums[key[0]] += zlib.crc32(piece)
-        for part, checksum in enumerate(checksums):
-            pairs.append((bytes([part, _LAST]), [header.task, checksum, b"" if part else manifest]))
-        return pairs
+        yield [
+            (bytes([part, _LAST]), [header.task, checksum, b"" if part else manifest])
+            for part, checksum in enumerate(checksums)
+        ]
 
     def _slices(
-        self, program: Program, task: int, encoded: dict[bytes, bytes]
+        self, program: Program, numbers: Iterator[int], encoded: dict[bytes, bytes]
     ) -> Iterator[tuple[bytes, bytes]]:
         parts = [list(keys) for keys in program.partitions(list(encoded), partition.partition_of)]
         if encoded.keys() != set().union(*parts):
@@ -130,7 +143,7 @@ class Adapter(App):
                 values = encoded[key]
                 name = prefix + terminated(key)
                 for start in range(0, len(values), _SLICE):
-                    yield name + (task << 40 | start).to_bytes(8), values[start : start + _SLICE]
+                    yield name + next(numbers).to_bytes(8), values[start : start + _SLICE]
 
     def partitions(self, keys: list[bytes], parts: int) -> list[list[bytes]]:
         found: list[list[bytes]] = [[] for _ in range(parts)]
@@ -178,7 +191,8 @@ class Adapter(App):
 
     def _finish(self, phase: str, task: int, out: BinaryIO, program: Program) -> bytes:
         counters = {str(name): count for name, count in program.counters.items()}
-        manifest = Manifest(phase, task, out.name, counters, program.skipped, len(self._lines))
+        records = self._header.records if self._header else 0
+        manifest = Manifest(phase, task, out.name, counters, program.skipped, records)
         Path(self._settings.work, f"{phase}-{task}").touch()  # for the progress display
         self._reset()
         return json.dumps(manifest).encode()

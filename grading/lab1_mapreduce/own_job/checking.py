@@ -22,19 +22,30 @@ def check_step(store: Store, spec: JobSpec, lines: list[bytes]) -> str:
     """Return a line for the job's summary. Raises ``JobFailed`` if the output is wrong."""
     settings = msgspec.msgpack.decode(spec.params[0], type=Settings)
     splits = [segments_in(store.get(key)) for key in spec.inputs]
+    files = joined(splits)
     with users_code():
-        undivided = prepared(settings, store, spec.inputs, reduces=1)
-    expected = _output(undivided, [joined(splits)])
+        undivided = prepared(settings, store, spec.inputs, 1, len(files))
+    expected = _output(undivided, [files])
     found = difference(lines, expected)
     if not found and settings.reduces == 1 and lines != expected:
         found = "  the same lines in another order"
     if not found:
         return "a sequential run has the same output"
-    # A mapper such as "wc -l" rightly has one result for each task.
-    if max(settings.maps, settings.reduces) > 1 and lines == _output(settings, splits):
+    # A mapper such as "wc -l" has one result for each piece, but one that skips a header loses a line in each.
+    is_divided = settings.maps > 1 or settings.pieces > len(files)
+    if (is_divided or settings.reduces > 1) and lines == _output(settings, splits):
+        with users_code():
+            unsplit = prepared(settings, store, spec.inputs, settings.reduces, len(files))
+        if settings.reduces > 1 and (not is_divided or lines == _output(unsplit, [files])):
+            cause, remedy = "the number of reducers", "REDUCES=1"
+        else:
+            cause, remedy = (
+                "how the input was split",
+                "MAPS=1" + " REDUCES=1" * (settings.reduces > 1),
+            )
         return (
-            "warning: the output is right for these tasks, but depends on their number, as a combiner's rounding may. "
-            f"Compared with a single task, there are\n{found}"
+            f"warning: the output differs from that of a sequential run, only because of {cause}:\n{found}\n"
+            f"If the job skips a header or keeps state between lines or keys, this output may be wrong: try {remedy}"
         )
     raise JobFailed(
         f"the output differs from that of a sequential run:\n{found}\n"

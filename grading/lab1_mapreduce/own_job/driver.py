@@ -9,7 +9,7 @@ from collections import Counter
 from collections.abc import Callable, Generator, Iterable, Iterator, Sequence
 from contextlib import closing
 from functools import partial
-from itertools import chain, islice
+from itertools import chain
 from pathlib import Path
 
 import msgspec
@@ -18,9 +18,9 @@ from msgspec import structs
 from distlab.core import SECOND, Ok, Store
 from distlab.jobs import JobFailed, JobRequest, JobStatus, UnusableJob, publish, shown
 from distlab.jobs.mapreduce.kinds import prepared, program_of
+from distlab.jobs.mapreduce.pieces import HADOOPS_MAPS, Piece, divided, piece_size, pieces_of
 from distlab.jobs.mapreduce.program import Program, Settings, check_skipped, too_many, words_of
-from distlab.jobs.mapreduce.splits import splits_of, spread
-from distlab.jobs.text import text_of
+from distlab.jobs.mapreduce.splits import Header, splits_of, spread
 from distlab.live import Live
 from grading.lab1_mapreduce.own_job.adapter import (
     MAX_REDUCES,
@@ -39,7 +39,6 @@ SKIPPED = "_skipped.txt"
 _MAPS_PER_WORKER = 2
 _MAX_SMALL_MAPS = 64
 
-Files = Iterable[tuple[str, Iterable[bytes]]]
 Runtime = Callable[[Store, JobSpec], Generator[str, None, None]]
 """Runs one step, and yields notes for the progress display meanwhile."""
 
@@ -55,6 +54,8 @@ class Driver:
         self._progress = Progress()
         self._skipped: list[str] = []
         self._summary: list[str] = []
+        self._copied = 0
+        self._shown_at = time.monotonic()
 
     def poll(self, live: Live, store: Store) -> JobStatus:
         """Advance the job on the solution's own master and workers."""
@@ -69,19 +70,26 @@ class Driver:
             raise UnusableJob(f"the job's files cannot be written: {error}") from None
 
     def _run(self, runtime: Runtime, store: Store) -> Iterator[JobStatus]:
-        files: Files = ((str(path), text_of(path, self._encoding)) for path in self._request.files)
         paths = self._request.files
         for settings in self._steps:
+            with users_code():
+                program = program_of(settings)
             size = sum(path.stat().st_size for path in paths)
-            splits = splits_of(files, size // (_MAPS_PER_WORKER * self._workers))
-            first = list(islice(splits, self._workers + 1))
+            work = self._request.scratch / f"step-{settings.step + 1}"
+            work.mkdir(parents=True)
+            pieces = self._pieces(program, paths, size)
+            splits = splits_of(pieces, size // (_MAPS_PER_WORKER * self._workers), work)
+            first = yield from self._first_of(splits)
+            is_small = len(first) <= self._workers and not any(Header.of(s).spool for s in first)
             # A small input keeps its single reducer, whose output is sorted.
-            reduces = min(self._workers, len(first))
-            first = _spread(first, settings, self._workers, self._request.options.maps)
-            inputs = yield from self._copy(store, settings.step, chain(first, splits))
-            step = structs.replace(settings, reduces=reduces)
-            paths = yield from self._run_step(runtime, store, step, inputs)
-            files = [(f"the output of step {settings.step + 1}", _blocks(paths))]
+            reduces = len(first) if is_small else self._workers
+            if is_small:
+                first = _spread(first, program, self._workers, self._request.options.maps)
+            headers = yield from self._copy(store, settings.step, chain(first, splits))
+            self._note_division(program, headers)
+            count = sum(len(header.ranges) for header in headers.values())
+            step = structs.replace(settings, work=str(work), reduces=reduces, pieces=count)
+            paths = yield from self._run_step(runtime, store, step, tuple(headers))
         out = self._request.out
         lines = sum(block.count(b"\n") for block in _blocks(paths))
         outputs: dict[str, Iterable[bytes]] = {RESULTS: _blocks(paths)}
@@ -91,29 +99,67 @@ class Driver:
         publish(out, outputs)
         yield JobStatus([*self._summary, f"results: {lines:,} in {out / RESULTS}"], None, True)
 
+    def _pieces(self, program: Program, paths: Sequence[Path], total: int) -> Iterator[Piece]:
+        maps, smallest, size = self._request.options.maps, program.smallest_piece, None
+        if program.notices_pieces and maps:
+            size = piece_size(total, maps, smallest or 0, block=total)
+        elif program.maps is not None or smallest is not None:
+            size = piece_size(
+                total, HADOOPS_MAPS if program.maps is None else program.maps, smallest or 0
+            )
+        if step := program.settings.step:
+            whole = Piece(f"the output of step {step}", _blocks(paths), total)
+            yield from divided(whole, _blocks(paths), size) if size else [whole]
+            return
+        for path in paths:
+            for piece in pieces_of(path, self._encoding, size):
+                yield piece if program.notices_pieces else piece._replace(is_whole=False)
+
+    def _first_of(self, splits: Iterator[bytes]) -> Generator[JobStatus, None, list[bytes]]:
+        """Take one split more than there are workers, if there are so many."""
+        first: list[bytes] = []
+        while len(first) <= self._workers and (split := next(splits, None)) is not None:
+            first += [split] if split else []
+            yield from self._show_copying(0)
+        return first
+
     def _copy(
         self, store: Store, step: int, splits: Iterable[bytes]
-    ) -> Generator[JobStatus, None, tuple[str, ...]]:
-        keys: list[str] = []
-        copied = 0
-        shown_at = time.monotonic()
+    ) -> Generator[JobStatus, None, dict[str, Header]]:
+        """Store the splits, and return the header of each key."""
+        headers: dict[str, Header] = {}
         for split in splits:
-            keys.append(f"in/{step}/{len(keys)}")
-            store.append(keys[-1], split)
-            copied += len(split)
-            if time.monotonic() > shown_at + 1:
-                yield JobStatus([f"splitting the input: {copied / 1e6:,.0f} MB"], copied)
-                shown_at = time.monotonic()
-        return tuple(keys)
+            yield from self._show_copying(0)
+            if split:
+                key = f"in/{step}/{len(headers)}"
+                headers[key] = Header.of(split)
+                for block in chain([split], headers[key].filler()):
+                    store.append(key, block)
+                    yield from self._show_copying(len(block))
+        return headers
+
+    def _show_copying(self, size: int) -> Iterator[JobStatus]:
+        self._copied += size
+        if time.monotonic() > self._shown_at + 1:
+            self._shown_at = time.monotonic()
+            amount = f": {self._copied / 1e6:,.0f} MB" * bool(self._copied)
+            yield JobStatus([f"splitting the input{amount}"], self._shown_at)
+
+    def _note_division(self, program: Program, headers: dict[str, Header]) -> None:
+        files = Counter(file for header in headers.values() for file, *_ in header.ranges)
+        for file, count in files.most_common(1):
+            if count > 1 and program.notices_pieces and not program.settings.step:
+                self._summary.append(
+                    f"{count} mappers share {file}, and only the first one sees its first line; "
+                    "MAPS=1 keeps files whole"
+                )
 
     def _run_step(
         self, runtime: Runtime, store: Store, settings: Settings, inputs: tuple[str, ...]
     ) -> Generator[JobStatus, None, list[Path]]:
-        name = f"step-{settings.step + 1}"
-        work = self._request.scratch / name
-        work.mkdir(parents=True)
+        name, work = f"step-{settings.step + 1}", Path(settings.work)
         skip = settings.skip - len(self._skipped)
-        spec = self._spec(store, name, structs.replace(settings, work=str(work), skip=skip), inputs)
+        spec = self._spec(store, name, structs.replace(settings, skip=skip), inputs)
         label = f"step {settings.step + 1} of {len(self._steps)}: " if self._steps[1:] else ""
         with closing(runtime(store, spec)) as notes:
             for note in notes:
@@ -144,7 +190,7 @@ class Driver:
             reduces = (wanted or settings.reduces) if program.has_reducer else 1
             app = f"{Adapter.__module__}:{Adapter.__name__}"
             spec = JobSpec(name, app, inputs, reduces, split_size=max(map(store.size, inputs)))
-            settings = prepared(settings, store, inputs, reduces)
+            settings = prepared(settings, store, inputs, reduces, settings.pieces)
             return structs.replace(spec, params=(msgspec.msgpack.encode(settings),))
 
     def _count(self, label: str, manifests: list[Manifest]) -> None:
@@ -180,17 +226,13 @@ def _program_and_steps(request: JobRequest) -> tuple[Program, list[Settings], li
     return program, steps, list(dict.fromkeys(notes))
 
 
-def _spread(first: list[bytes], settings: Settings, workers: int, maps: int | None) -> list[bytes]:
-    """Divide an input further if its first splits are all that it has, and too few."""
-    with users_code():
-        program = program_of(settings)
-    if len(first) > workers:
-        return first
+def _spread(first: list[bytes], program: Program, workers: int, maps: int | None) -> list[bytes]:
+    """Divide a small input among more tasks."""
     maps = maps or program.maps
     count = min(maps or workers, _MAX_SMALL_MAPS)
     if count <= len(first) or (not maps and program.divisible == "not"):
         return first
-    return spread(first, count, divides_files=bool(maps) or program.divisible == "by line")
+    return spread(first, count, divides_files=not program.notices_pieces)
 
 
 def _on_workers(live: Live, store: Store, spec: JobSpec) -> Generator[str, None, None]:

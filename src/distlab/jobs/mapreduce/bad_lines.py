@@ -16,18 +16,18 @@ from distlab.jobs import JobFailed
 
 Trial = Callable[[list[bytes]], JobFailed | None]
 """Runs the mapper, and returns its failure."""
-_CONTEXT = 50
+CONTEXT = 50
 _EXACT_PASSES, _EXACT_LINES = 12, 100_000
 """Every finding is checked if that costs at most this many passes, or lines."""
 
 
 def find_bad_lines(lines: list[bytes], trial: Trial, most: int) -> dict[int, JobFailed]:
     """Return the failures of the first ``most`` bad lines, by index. It is empty if no line is to blame."""
-    for context in (_CONTEXT, len(lines)):
+    for context in (CONTEXT, len(lines)):
         bad = _search(lines, trial, most, context)
         if bad and _holds(lines, trial, bad, is_complete=len(bad) < most):
             return bad
-        if len(lines) <= 2 * _CONTEXT:
+        if len(lines) <= 2 * CONTEXT:
             break
     return {}
 

@@ -123,7 +123,8 @@ class PlainProgram(FunctionProgram):
         self._takes_file = len(names) == 2
         if len(names) not in (1, 2) or (self._takes_file and names[0] == "line"):
             raise UnusableJob("define map as map(line) or map(file, line)")
-        self.divisible = "not" if has_variables(module) else "by line"
+        self.notices_pieces = has_variables(module)
+        self.divisible = "not" if self.notices_pieces else "by line"
         if isinstance(getattr(module, "counters", None), dict):
             self.counters = module.counters
             for name in self.counters:  # every task imports the file

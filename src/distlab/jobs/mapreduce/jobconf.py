@@ -1,4 +1,4 @@
-"""The settings of a Hadoop Streaming job that decide its keys, their order and their reducers.
+"""The settings of a Hadoop Streaming job that decide its mappers' input, its keys, their order and their reducers.
 
 A setting that would change the result is either supported or refused. Others only reach the tasks' environment.
 """
@@ -16,6 +16,7 @@ from distlab.jobs.mapreduce.key_fields import KeySpec
 PARTITIONER = "mapred.partitioner.class"
 REDUCES = "mapreduce.job.reduces"
 _MAPS = "mapreduce.job.maps"
+_SMALLEST_PIECE = "mapreduce.input.fileinputformat.split.minsize"
 _COMPARATOR = "mapreduce.job.output.key.comparator.class"
 _SORT_OPTIONS = "mapreduce.partition.keycomparator.options"
 _PARTITION_OPTIONS = "mapreduce.partition.keypartitioner.options"
@@ -31,6 +32,7 @@ _OUTPUT_SEPARATOR = "mapreduce.output.textoutputformat.separator"
 _OLD_NAMES = {
     "mapred.reduce.tasks": REDUCES,
     "mapred.map.tasks": _MAPS,
+    "mapred.min.split.size": _SMALLEST_PIECE,
     "mapred.output.key.comparator.class": _COMPARATOR,
     "mapred.text.key.comparator.options": _SORT_OPTIONS,
     "mapred.text.key.partitioner.options": _PARTITION_OPTIONS,
@@ -53,7 +55,8 @@ _UNSUPPORTED = re.compile(
     r"|mapred\.output\.value\.groupfn\.class|mapreduce\.job\.output\.group\.comparator\.class"
 )
 _SOUNDS_RELEVANT = re.compile(
-    r"stream\.|map(red|reduce)?\..*(partition|comparator|separator|delimiter)"
+    r"stream\.|map(red|reduce)?\..*(partition|comparator|separator|delimiter|split|linespermap)"
+    r"|dfs\.block\.?size"
 )
 _CLASS = r"org\.apache\.hadoop\.(mapred\.lib|mapreduce\.lib\.partition)\."
 
@@ -86,7 +89,7 @@ class JobConf:
         self._values = {_OLD_NAMES.get(name, name): text for name, text in texts.items()}
         self.environment: dict[str, str] = {}
         for name, text in (self._values | texts).items():
-            if name != REDUCES:  # each task learns the actual number
+            if name not in (REDUCES, _MAPS):  # each task learns the actual numbers
                 # Hadoop replaces all punctuation, but mrjob's own runners only the dots.
                 self.environment |= {re.sub(r"\W", "_", name): text, name.replace(".", "_"): text}
         self.notes: list[str] = []
@@ -94,6 +97,7 @@ class JobConf:
         self._check_names()
         self.reduces = self._number(REDUCES)
         self.maps = self._number(_MAPS)
+        self.smallest_piece = self._number(_SMALLEST_PIECE, digits=19)
         self.sets_keys = not _KEY_SETTINGS.isdisjoint(self._values)
         self.sets_output = not _OUTPUT_SETTINGS.isdisjoint(self._values)
         self._separator = self._bytes(_FIELD_SEPARATOR)
@@ -153,11 +157,11 @@ class JobConf:
             )
         return specs
 
-    def _number(self, name: str) -> int | None:
+    def _number(self, name: str, digits: int = 9) -> int | None:
         text = self._values.get(name)
         if text is None:
             return None
-        if not re.fullmatch("[0-9]{1,9}", text.strip()):
+        if not re.fullmatch(f"[0-9]{{1,{digits}}}", text.strip()):
             raise UnusableJob(f"{name} must be a whole number, not {shown(text)}")
         return int(text)
 

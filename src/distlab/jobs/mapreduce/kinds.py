@@ -43,9 +43,11 @@ def program_of(settings: Settings) -> Program:
     )
 
 
-def prepared(settings: Settings, store: Store, inputs: tuple[str, ...], reduces: int) -> Settings:
+def prepared(
+    settings: Settings, store: Store, inputs: tuple[str, ...], reduces: int, pieces: int = 1
+) -> Settings:
     """Return the settings for a step's tasks, given the keys of its splits."""
-    settings = structs.replace(settings, maps=len(inputs), reduces=reduces)
+    settings = structs.replace(settings, maps=len(inputs), reduces=reduces, pieces=pieces)
     return structs.replace(settings, params=program_of(settings).prepare(store, inputs))
 
 

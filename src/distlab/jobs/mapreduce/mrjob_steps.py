@@ -7,6 +7,7 @@ import contextlib
 import inspect
 import io
 import os
+import shutil
 import sys
 from pathlib import Path
 from typing import Any, BinaryIO
@@ -87,6 +88,13 @@ class MRJobProgram(StreamingProgram):
     def execute(self, role: str, stdin: BinaryIO, stdout: BinaryIO, stderr: BinaryIO) -> None:
         how = self._step[role]
         os.environ.update(self._environment)
+        with self.settings.temporary_file() as printed:
+            self._execute(how, role, (stdin, stdout, stderr), printed)
+
+    def _execute(
+        self, how: Any, role: str, files: tuple[BinaryIO, BinaryIO, BinaryIO], printed: BinaryIO
+    ) -> None:
+        stdin, stdout, stderr = files
         with contextlib.chdir(self._directory), contextlib.ExitStack() as stack:
             if how["type"] == "command":
                 run_command(how["command"], stdin, stdout, stderr)
@@ -99,7 +107,9 @@ class MRJobProgram(StreamingProgram):
                 stdin.seek(0)
             as_text: Any = codecs.getwriter("utf-8")(stderr)
             stack.enter_context(contextlib.redirect_stderr(as_text))
-            printed = stack.enter_context(contextlib.redirect_stdout(io.StringIO()))
+            text = io.TextIOWrapper(printed, "utf-8", "surrogateescape", newline="")
+            stack.callback(text.detach)
+            stack.enter_context(contextlib.redirect_stdout(text))
             failure: BaseException | None
             try:
                 job = self._cls([f"--{role}", f"--step-num={self.settings.step}", *self._args])
@@ -110,15 +120,16 @@ class MRJobProgram(StreamingProgram):
                 failure = error
             else:
                 failure = None
+        printed.seek(0)
         if (
             failure is None
             and self._prints_its_output(job, role)
             and not stdout.seek(0, os.SEEK_END)
         ):
-            stdout.write(printed.getvalue().encode(errors="surrogateescape"))
-        elif text := printed.getvalue():
-            sys.stdout.write(text)
-            self.counters[_PRINTED] += len(text.splitlines())
+            shutil.copyfileobj(printed, stdout)
+        for line in printed:
+            sys.stdout.write(line.decode(errors="replace"))
+            self.counters[_PRINTED] += 1
         if failure is None:
             return
         # This is outside the working directory, because the message has paths relative to the user's.

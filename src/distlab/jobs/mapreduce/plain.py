@@ -30,10 +30,11 @@ class PlainStep:
                 if not program.has_reducer:
                     program.map_only(task, segments, out)
                     continue
-                encoded = program.map(task, segments)
-                for part, keys in enumerate(program.partitions(list(encoded), _checksum_modulo)):
-                    for key in keys:
-                        shuffle[part][key].append(encoded[key])
+                for encoded in program.map_in_parts(task, segments):
+                    parts = program.partitions(list(encoded), _checksum_modulo)
+                    for part, keys in enumerate(parts):
+                        for key in keys:
+                            shuffle[part][key].append(encoded[key])
         for task, groups in enumerate(shuffle):
             with self._task() as (program, out), self._settings.temporary_file() as values:
                 for key in sorted(groups):

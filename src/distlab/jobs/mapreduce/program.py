@@ -6,7 +6,7 @@ import shlex
 import tempfile
 from abc import ABC, abstractmethod
 from collections import Counter, defaultdict
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from types import ModuleType
 from typing import BinaryIO, Literal, cast
 
@@ -14,7 +14,7 @@ from msgspec import Struct
 
 from distlab.core import Store
 from distlab.jobs import JobFailed, JobFile, UnusableJob, shown
-from distlab.jobs.mapreduce.splits import Segment
+from distlab.jobs.mapreduce.splits import Segment, Spool
 
 Partitioner = Callable[[bytes, int], int]
 _HADOOP_NAMES = {
@@ -39,6 +39,8 @@ class Settings(Struct, frozen=True):
     maps: int = 1
     reduces: int = 1
     params: tuple[bytes, ...] = ()
+    pieces: int = 1
+    """The number of segments in all map tasks."""
 
     def temporary_file(self) -> BinaryIO:
         return cast(BinaryIO, tempfile.TemporaryFile(dir=self.work))
@@ -56,6 +58,10 @@ class Program(ABC):
     """The number of reduce tasks, if the program needs a particular one."""
     maps: int | None = None
     """The number of map tasks, if the program asks for one."""
+    smallest_piece: int | None = None
+    """The minimum size of a mapper's input in bytes, if the program asks for one."""
+    notices_pieces = False
+    """Whether a mapper can tell where its input begins, so that it must get the same pieces as on Hadoop."""
     divisible: Literal["not", "by file", "by line"] = "not"
     """How far a small input can be divided among tasks without changing the result."""
     notes: Sequence[str] = ()
@@ -77,6 +83,20 @@ class Program(ABC):
     @abstractmethod
     def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
         """Return a map task's encoded values for each key."""
+
+    def map_spool(self, task: int, segment: Segment, spool: Spool) -> Iterator[dict[bytes, bytes]]:
+        """Yield what ``map`` would return for this segment, in at most ``spool.shares`` parts."""
+        first = segment.first
+        for lines in spool.chunks():
+            yield self.map(task, [Segment(segment.file, first, lines)])
+            first += len(lines)
+
+    def map_in_parts(self, task: int, segments: Iterable[Segment]) -> Iterator[dict[bytes, bytes]]:
+        segments = list(segments)
+        if segments and isinstance(segments[0].lines, Spool):
+            yield from self.map_spool(task, segments[0], segments[0].lines)
+        else:
+            yield self.map(task, segments)
 
     def partitions(self, keys: list[bytes], partition_of: Partitioner) -> list[list[bytes]]:
         count = self.settings.reduces

@@ -16,11 +16,11 @@ from pathlib import Path
 from typing import BinaryIO
 
 from distlab.jobs import JobFailed
-from distlab.jobs.mapreduce.bad_lines import find_bad_lines, without
+from distlab.jobs.mapreduce.bad_lines import CONTEXT, find_bad_lines, without
 from distlab.jobs.mapreduce.jobconf import Format, JobConf
 from distlab.jobs.mapreduce.program import Partitioner, Program
 from distlab.jobs.mapreduce.rows import terminated
-from distlab.jobs.mapreduce.splits import Segment
+from distlab.jobs.mapreduce.splits import Segment, Spool, place_of
 
 ROLES = ("mapper", "combiner", "reducer")
 _COUNTER = re.compile(rb"reporter:counter:([^,]*),([^,]*),(-?\d+)\s*")
@@ -30,13 +30,14 @@ class StreamingProgram(Program):
     roles: Collection[str]
     conf: JobConf
     divisible = "by file"
+    notices_pieces = True
     sorts_values = False
     """Whether each key's lines are sorted, without any of the settings that define keys."""
 
     def configure(self, conf: JobConf) -> None:
         self.conf = conf
         self.notes = conf.notes
-        self.maps = conf.maps
+        self.maps, self.smallest_piece = conf.maps, conf.smallest_piece
         self._raw_keys: dict[bytes, bytes] = {}
         """The key that each result of the job's comparator stands for."""
 
@@ -46,14 +47,24 @@ class StreamingProgram(Program):
 
     def map_only(self, task: int, segments: Iterable[Segment], out: BinaryIO) -> None:
         if "combiner" in self.roles and self.conf.reduces != 0:
-            out.writelines(self.map(task, segments).values())
+            for groups in self.map_in_parts(task, segments):
+                out.writelines(groups.values())
             return
-        for output in self._mapped(task, segments):
+        for output in self._mapped(segments):
             self._write(output, out, self.conf.mapped)
 
     def map(self, task: int, segments: Iterable[Segment]) -> dict[bytes, bytes]:
+        return self._combined(self._mapped(segments))
+
+    def map_spool(self, task: int, segment: Segment, spool: Spool) -> Iterator[dict[bytes, bytes]]:
+        for output in self._mapped([segment]):
+            size = os.fstat(output.fileno()).st_size // spool.shares + 1
+            while lines := output.readlines(size):
+                yield self._combined([lines])
+
+    def _combined(self, outputs: Iterable[Iterable[bytes]]) -> dict[bytes, bytes]:
         mapped = self.conf.mapped
-        groups = self._grouped(self._mapped(task, segments), mapped)
+        groups = self._grouped(outputs, mapped)
         if "combiner" in self.roles and groups:
             # A combiner writes the lines that it reads. If their separator is not the mapper's, it is a reducer's.
             combined = self.conf.reduced._replace(joiner=mapped.joiner)
@@ -102,10 +113,11 @@ class StreamingProgram(Program):
             mapreduce_task_id=f"task_distlab_{self.settings.step:04}_{phase}_{task:06}",
             mapreduce_task_ismap=str(phase == "m").lower(),
             mapreduce_task_partition=str(task),
+            mapreduce_job_maps=str(self.settings.pieces),
             mapreduce_job_reduces=str(self.settings.reduces if self.has_reducer else 0),
         )
 
-    def _grouped(self, outputs: Iterable[BinaryIO], form: Format) -> dict[bytes, bytes]:
+    def _grouped(self, outputs: Iterable[Iterable[bytes]], form: Format) -> dict[bytes, bytes]:
         """Return the lines for the reducer, under keys that sort in the job's order."""
         groups: dict[bytes, bytearray] = defaultdict(bytearray)
         if self.conf.sets_keys:
@@ -122,34 +134,49 @@ class StreamingProgram(Program):
                 groups[terminated(key) + value if sorts_values else key] += line
         return {key: bytes(lines) for key, lines in groups.items()}
 
-    def _mapped(self, task: int, segments: Iterable[Segment]) -> Iterator[BinaryIO]:
-        """Run one mapper for each file, because it learns the file's name from its environment."""
-        self._describe_task("m", task)
+    def _mapped(self, segments: Iterable[Segment]) -> Iterator[BinaryIO]:
+        """Run one mapper for each segment, which is a task of its own on Hadoop."""
         for segment in segments:
+            start, length, number = place_of(segment)
+            self._describe_task("m", number)
             address = f"file://{Path(segment.file).absolute()}"
-            os.environ.update(mapreduce_map_input_file=address, map_input_file=address)
+            for name, value in (("file", address), ("start", start), ("length", length)):
+                os.environ[f"mapreduce_map_input_{name}"] = os.environ[f"map_input_{name}"] = str(
+                    value
+                )
             with contextlib.ExitStack() as stack:
                 try:
                     output = stack.enter_context(self._mapper(segment.lines))
                 except JobFailed as failure:
-                    lines = self._good_lines(segment, failure)
-                    output = stack.enter_context(self._mapper(lines))
+                    bad = self._bad_lines(segment, failure)
+                    good = (line for index, line in enumerate(segment.lines) if index not in bad)
+                    output = stack.enter_context(self._mapper(good))
                 yield output
 
-    def _good_lines(self, segment: Segment, failure: JobFailed) -> list[bytes]:
-        """Find the lines on which the mapper fails, and reject them."""
+    def _bad_lines(self, segment: Segment, failure: JobFailed) -> set[int]:
+        """Find the lines on which the mapper fails, reject them, and return their indexes."""
         file, first, lines = segment
         whole = JobFailed(f"{failure}\n  input: {file}, lines {first} to {first + len(lines) - 1}")
         if not lines or self._failure_on([]):
             raise JobFailed(
                 f"{whole if lines else failure}\n  The mapper also fails without input."
             )
-        bad = find_bad_lines(lines, self._failure_on, self.settings.skip - len(self.skipped) + 1)
+        bad, start, header = set[int](), 0, list[bytes]()
+        # A spool is searched one chunk at a time, after its first good lines.
+        for chunk in lines.chunks() if isinstance(lines, Spool) else [lines]:
+            found = {}
+            if chunk is lines or self._failure_on(header + chunk):
+                most = self.settings.skip - len(self.skipped) + 1
+                found = find_bad_lines(header + chunk, self._failure_on, most)
+            for index, cause in found.items():
+                index -= len(header)
+                self.reject(cause, file, first + start + index, chunk[index])
+                bad.add(start + index)
+            header = header or without(chunk, list(found))[:CONTEXT]
+            start += len(chunk)
         if not bad:
             raise whole
-        for index, cause in bad.items():
-            self.reject(cause, file, first + index, lines[index])
-        return without(lines, list(bad))
+        return bad
 
     def _failure_on(self, lines: list[bytes]) -> JobFailed | None:
         counted = self.counters.copy()
@@ -161,8 +188,12 @@ class StreamingProgram(Program):
         finally:
             self.counters = counted
 
-    def _mapper(self, lines: list[bytes]) -> contextlib.AbstractContextManager[BinaryIO]:
-        return self._output("mapper", [b"\n".join([*lines, b""])])
+    def _mapper(self, lines: Iterable[bytes]) -> contextlib.AbstractContextManager[BinaryIO]:
+        if isinstance(lines, Spool):
+            return self._output("mapper", (b"\n".join([*each, b""]) for each in lines.chunks()))
+        if isinstance(lines, list):
+            return self._output("mapper", [b"\n".join([*lines, b""])])
+        return self._output("mapper", (line + b"\n" for line in lines))
 
     @contextlib.contextmanager
     def _output(self, role: str, blocks: Iterable[bytes]) -> Iterator[BinaryIO]:
@@ -204,11 +235,16 @@ def _end_lines(output: BinaryIO) -> None:
     """End every line with LF. In a command's output, Hadoop also takes CR and CRLF for the end of a line."""
     output.seek(0)
     if any(b"\r" in block for block in iter(partial(output.read, 1 << 20), b"")):
-        output.seek(0)
-        text = output.read().replace(b"\r\n", b"\n").replace(b"\r", b"\n")
-        output.seek(0)
-        output.truncate()
-        output.write(text)
+        # The text only shrinks, so it can be rewritten in place, one block at a time.
+        read = written = output.seek(0)
+        while block := output.read(1 << 20):
+            while block.endswith(b"\r") and (more := output.read(1)):
+                block += more
+            read += len(block)
+            output.seek(written)
+            written += output.write(block.replace(b"\r\n", b"\n").replace(b"\r", b"\n"))
+            output.seek(read)
+        output.truncate(written)
     size = output.seek(0, os.SEEK_END)
     if size and os.pread(output.fileno(), 1, size - 1) != b"\n":
         output.write(b"\n")
