@@ -152,3 +152,18 @@ def test_a_program_does_what_it_does_on_the_plain_driver(places, name, has_psyco
     assert 0 < results.count(ERROR) < len(results) / 2
     for query in dialect.contents():
         assert directly(project.places[name], query) == directly(plain[name], query), query
+
+
+@pytest.mark.system
+def test_a_cursor_has_the_rows_of_every_execution_and_the_last_row_id(tmp_path):
+    with (
+        Server().running() as server,
+        Databases(tmp_path, server.new_database()).running() as project,
+    ):
+        connection = project.connect()
+        for database, row_id in (("db1", 51), ("db2", None)):
+            cursor = connection.cursor(database).execute("CREATE TABLE t (n int)")
+            cursor.executemany("INSERT INTO t VALUES (?) RETURNING n", ([n] for n in range(50)))
+            cursor.arraysize = 99
+            assert (cursor.fetchmany(), cursor.rowcount) == ([(n,) for n in range(50)], 50)
+            assert cursor.execute("INSERT INTO t VALUES (7)").lastrowid == row_id

@@ -112,6 +112,22 @@ def test_recovery_does_not_overwrite_an_outside_writer(tmp_path):
     assert project.in_both("SELECT * FROM theirs") == [[], []]
 
 
+def test_restored_recovery_files_are_not_offered_in_place_of_later_commits(tmp_path):
+    project = Databases(tmp_path)
+    stop_in_doubt(project)
+    assert "To commit by hand" in project.shown
+    shutil.copytree(project.data / "db1", tmp_path / "backup")
+    with project.running():
+        project.sql("INSERT INTO t VALUES (1); COMMIT")
+    shutil.rmtree(project.data / "db1")
+    shutil.copytree(tmp_path / "backup", project.data / "db1")
+    shutil.rmtree(project.data / "coordinator")  # nobody can end the transaction now
+    (project.data / "_inventory/coordinator.files").unlink()
+    refusal = project.refusal(SETUP)
+    assert "To roll back by hand" in refusal
+    assert "To commit by hand" not in refusal
+
+
 def test_a_restart_a_long_pause_or_too_much_data_aborts_the_transaction(tmp_path):
     with Databases(tmp_path, timeouts="idle_timeout = 2").running() as project:
         connection = project.connect()
@@ -144,3 +160,13 @@ def test_a_wrong_url_does_not_show_its_password(tmp_path, form):
     ).refusal(SETUP)
     assert ("malformed" in said) == (form != "{}")
     assert PASSWORD not in said
+
+
+def test_a_script_without_a_commit_fails_exactly_if_the_server_has_seen_a_write(tmp_path, server):
+    with Databases(tmp_path, first=server.new_database()).running() as project:
+        function = "RETURNS int LANGUAGE sql AS 'INSERT INTO t VALUES (n) RETURNING n'"
+        project.sql(f"CREATE TABLE t (n int); CREATE FUNCTION put(n int) {function}; COMMIT")
+        for query in ("SELECT {}(1)", "VALUES ({}(1))", "COPY (SELECT {}(1)) TO STDOUT"):
+            project.sql(query.format("put"), code=1)
+            project.sql(query.format("abs"))
+        project.sql("WITH one AS (SELECT 1) TABLE one; EXPLAIN DELETE FROM t")

@@ -74,6 +74,7 @@ class Result(Struct):
     error: str = ""
     """The statement has failed, but ``ROLLBACK TO`` a savepoint can still save the transaction."""
     history: History = History.USED
+    last_row_id: int | None = None
 
 
 class Session(ABC):

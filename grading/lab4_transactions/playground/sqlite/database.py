@@ -146,7 +146,8 @@ class Sqlite:
             current = target.serialize()
             if not redo.fits(current):
                 raise Aborted(
-                    f"another program has changed the database, and a commit would undo that. {self._steps(name)}"
+                    f"another program has changed the database, and a commit would undo that. "
+                    f"{self._steps(name, current)}"
                 )
             image = redo.applied_to(current)
             image[_JOURNAL_FORMAT] = b"\1\1"  # a database in memory cannot be in WAL mode
@@ -156,6 +157,7 @@ class Sqlite:
 
     def manual_steps(self, name: PreparedName) -> str:
         """Also write the database as the commit would leave it, while that is possible."""
+        image = b""
         with contextlib.suppress(Aborted), translated():
             for file in self._files_of(name):
                 redo, image = Redo(file), self.image()
@@ -163,15 +165,23 @@ class Sqlite:
                     return (
                         f"It has committed here. To end it by hand, delete the file in {self._redo}"
                     )
-                if redo.is_whole or redo.fits(image):
+                if redo.fits(image) or (redo.is_whole and self._is_next(redo, image)):
                     draft = self._if_committed.with_suffix(".new")
                     draft.write_bytes(redo.applied_to(image))
                     draft.replace(self._if_committed)
-        return self._steps(name)
+        return self._steps(name, image)
 
-    def _steps(self, name: PreparedName) -> str:
+    def _is_next(self, redo: Redo, image: bytes) -> bool:
+        """Return whether no transaction has committed since this one was prepared.
+
+        A redo file that was restored from a backup may be older, and committing it would erase the later ones.
+        """
+        return redo.fits(image) or self.last_commit.is_prepared(marker_in(image), redo.marker)
+
+    def _steps(self, name: PreparedName, image: bytes) -> str:
         text = f"To roll back by hand, stop the cluster, and delete {self._redo} and {self.last_commit.file}"
         with contextlib.suppress(OSError, Aborted), self._if_committed.open("rb") as copy:
-            if marker_in(copy.read(100)) in [Redo(file).marker for file in self._files_of(name)]:
+            pending = (one for one in map(Redo, self._files_of(name)) if self._is_next(one, image))
+            if marker_in(copy.read(100)) in [redo.marker for redo in pending]:
                 text += f". To commit by hand, also move {self._if_committed} over {self.file.name}"
         return text

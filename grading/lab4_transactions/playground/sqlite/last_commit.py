@@ -30,6 +30,10 @@ class LastCommit:
         if known[:1] == [marker] and len(known) > 1:  # a rollback, which deletes the redo file next
             sync_path(self.file)
 
+    def is_prepared(self, before: int, after: int) -> bool:
+        """Return whether the latest transaction leads from one marker to the other, and has not ended."""
+        return self._read()[:2] == [before, after]
+
     def require_file(self) -> None:
         """Call this before connecting, which would create an empty database and delete the WAL."""
         if not self._database.exists() and any(self._read()):

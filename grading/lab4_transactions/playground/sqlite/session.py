@@ -7,6 +7,7 @@ import secrets
 import sqlite3
 import threading
 import time
+from collections.abc import Iterator
 from pathlib import Path
 from typing import Final, NamedTuple, Protocol
 
@@ -172,12 +173,17 @@ class SqliteSession(Session):
         with contextlib.closing(self._connection.cursor()) as cursor:
             if len(parameters) > 1 and verb in _BULK_VERBS and "returning" not in sql.lower():
                 return Result(count=cursor.executemany(sql, parameters).rowcount), []
-            count = 0
-            for row in parameters:
-                rows = limited(cursor.execute(sql, row))
-                count += len(rows) if cursor.description else cursor.rowcount
+            counts = []
+
+            def all_rows() -> Iterator[Row]:
+                for row in parameters:
+                    yield from cursor.execute(sql, row)
+                    counts.append(cursor.rowcount)
+
+            rows = limited(all_rows())
             columns = [column[0] for column in cursor.description or ()]
-            return Result(columns, count=max(-1, count)), rows
+            count = len(rows) if columns else max(-1, sum(counts))
+            return Result(columns, count=count, last_row_id=cursor.lastrowid), rows
 
     def _set_foreign_keys(self, sql: str) -> None:
         """Leave the transaction for a moment, unless the plain driver would have begun one too."""

@@ -35,7 +35,8 @@ _CODE_WITH_STATE: Final = (
     + r"""|(^|[;'$/]|--[^\n]*\n|begin|then|else|loop)\s*set\s+(?!local\s|constraints\s)\S"""
 )
 """Finds procedural code that may configure its session, but not the SET of UPDATE. PostgreSQL can run it too."""
-_READING_VERBS: Final = ("SELECT", "VALUES", "TABLE", "SHOW", "SET", "RESET", "BEGIN")
+_SETTING_VERBS: Final = ("SHOW", "SET", "RESET", "BEGIN")
+_QUERY_VERBS: Final = ("SELECT", "VALUES", "TABLE", "WITH", "EXPLAIN")
 _COPY_CHUNK: Final = 1 << 16
 
 
@@ -106,10 +107,15 @@ class PostgresSession(Session):
             result = self._run(
                 command, verb, self._binder.bind(command, parameters), statement.as_text
             )
-        result.may_have_written = verb not in _READING_VERBS or (
-            verb == "SELECT" and not result.columns
-        )
+            if verb in _QUERY_VERBS and statement.as_text:  # only the shell needs to know
+                result.may_have_written = self._has_written()
+        if verb in _SETTING_VERBS:
+            result.may_have_written = False
         return result
+
+    def _has_written(self) -> bool:
+        """Ask the server, because a query may call a function that writes. Only a write needs a transaction ID."""
+        return bool(self.connection.query("SELECT WHERE txid_current_if_assigned() IS NOT NULL"))
 
     def _run(self, command: bytes, verb: str, runs: list[Bound], as_text: bool) -> Result:
         """Run the command once for each row of parameters, in a single round trip."""
@@ -127,9 +133,7 @@ class PostgresSession(Session):
         result = Result()
         if needs_begin:
             list(self.connection.results())
-        for _ in runs:
-            rows = limited(self._rows(result, as_text))
-        result.rows = pack(rows)
+        result.rows = pack(limited(row for _ in runs for row in self._rows(result, as_text)))
         self.connection.next_result()
         pq.exit_pipeline_mode()
         return result
@@ -159,7 +163,7 @@ class PostgresSession(Session):
         self.connection.open_transaction()
         self._pq.send_query_params(command, None)
         summary = Result()
-        data = statement.copy_data
+        data, has_read = statement.copy_data, False
         for result in self.connection.results():
             if result.status == ExecStatus.COMMAND_OK:
                 summary.count = result.command_tuples or 0
@@ -167,11 +171,12 @@ class PostgresSession(Session):
                 raise Aborted("this COPY needs a script, or Python's cursor.copy")
             elif result.status == ExecStatus.COPY_OUT:
                 summary.copy_data = self._copy_out()
-                summary.may_have_written = b"returning" in command.lower()
+                has_read = True
             elif statement.is_copy_text:
                 self._copy_in(data.decode().encode(self.connection.encoding))
             else:
                 self._copy_in(data)
+        summary.may_have_written = not has_read or self._has_written()
         return summary
 
     def _copy_in(self, data: bytes) -> None:
