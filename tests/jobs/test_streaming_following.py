@@ -213,6 +213,21 @@ def test_followed_inputs_wait_for_each_other_until_one_is_idle(opened):
     assert news(reader) == ["6"]
 
 
+@pytest.mark.parametrize("silence", [4.5, 60])
+def test_after_a_common_silence_the_first_input_waits_for_the_others(opened, silence):
+    now = 0
+    append("a", "")
+    append("b", "")
+    reader = opened(stream=read_lines(time=int, unit="s"), names="ab", clock=lambda: now)
+    assert news(reader) == []
+    now = silence
+    append("a", "1\n3\n")
+    assert news(reader) == []
+    now += 1
+    append("b", "2\n4\n")
+    assert news(reader) == ["1", "2", "3"]
+
+
 def test_an_input_without_times_delays_no_other(opened):
     append("a", "1\n2\n")
     append("b", "")

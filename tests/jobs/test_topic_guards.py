@@ -229,6 +229,14 @@ def test_a_reader_continues_from_every_position(count):
     assert lines.share_read() == (11, 11)
 
 
+@pytest.mark.parametrize("encoding", ["utf-8", "cp1252", "utf-16"])
+def test_a_message_becomes_a_line_as_in_a_file_and_keeps_its_position(encoding):
+    cluster = Cluster([f"Zoë{end}".encode(encoding) for end in ("", "\n", "\r\n", "\r")])
+    lines = PartitionLines("orders-0", False, cluster.connection(), encoding)
+    lines.skip_to(position_after(cluster, 2))
+    assert list(lines) == ["Zoë".encode()] * 2
+
+
 def test_a_reader_skips_to_a_position_after_it_has_read_a_header():
     cluster = Cluster(LINES)
     lines = PartitionLines("orders-0", False, cluster.connection())

@@ -15,7 +15,7 @@ from distlab.streams.events import Event
 from distlab.streams.lines import Position
 
 IDLE_SECONDS = 5
-"""How long the other splits wait for a followed one that has event times, but no new record."""
+"""How long the other splits' events wait for a followed one that has event times, but no new record."""
 _LOOK_SECONDS = 0.1
 _MAX_IDLE_FILES = 32
 """With more splits, each is closed after a look at its first event, until that event's turn comes."""
@@ -75,6 +75,9 @@ class MergedInput:
                 split.close()
         look_at = 0.0
         while self._heads or self._silent_since:
+            # A silence of all splits does not count, or the first one to speak would make the others late.
+            if not self._heads:
+                self._silent_since = dict.fromkeys(self._silent_since, self._clock())
             if self._silent_since and self._clock() >= look_at:
                 for index in list(self._silent_since):
                     self._read_head(index)

@@ -20,7 +20,7 @@ class PartitionSplit:
         self._lines: PartitionLines | None = None
 
     def runs(self, after: Position, index: int) -> Iterator[Sequence[Event]]:
-        self._lines = PartitionLines(self._partition, self._follow)
+        self._lines = PartitionLines(self._partition, self._follow, encoding=self._source.encoding)
         return event_runs(self._lines, self._source, after, index)
 
     def progress(self) -> tuple[int, int]:

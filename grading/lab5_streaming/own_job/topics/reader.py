@@ -6,6 +6,7 @@ even if the last message has been removed. Its lower half covers the value of th
 
 from __future__ import annotations
 
+import codecs
 from collections import deque
 from collections.abc import Iterator
 from zlib import crc32
@@ -19,12 +20,18 @@ _VALUE_BITS = 32
 
 
 class PartitionLines:
-    """Iterating yields each remaining value. A followed partition yields None while it has no more.
+    """Iterating yields each remaining message as a line. A followed partition yields None while it has no more.
 
     Iterating and ``skip_to`` block during a failover, and raise ``UnusableJob`` if the partition cannot be read.
     """
 
-    def __init__(self, partition: str, follow: bool, connection: Connection | None = None) -> None:
+    def __init__(
+        self,
+        partition: str,
+        follow: bool,
+        connection: Connection | None = None,
+        encoding: str = "utf-8",
+    ) -> None:
         self.name = f"topic:{partition}"
         self.number = 0
         """The offset after the last message that was yielded."""
@@ -32,6 +39,7 @@ class PartitionLines:
         self.text = b""
         self._partition = partition
         self._follow = follow
+        self._encoding = codecs.lookup(encoding).name
         self._connection = connection or Connection(self.name)
         self._first_seen: Description | None = None
         self._next_offset = 0
@@ -88,8 +96,9 @@ class PartitionLines:
         while True:
             while fetched:
                 offset, value = fetched.popleft()
-                self.number, self.checksum, self.text = offset + 1, topic | crc32(value), value
-                yield value
+                self.number, self.checksum = offset + 1, topic | crc32(value)
+                line = self.text = self._as_line(value)
+                yield line
             before = self._next_offset
             if not self._follow and before >= self._end:
                 return
@@ -99,6 +108,15 @@ class PartitionLines:
                     yield None
                 else:  # This waits for a new leader's high watermark to catch up.
                     self._require_end()
+
+    def _as_line(self, value: bytes) -> bytes:
+        """Return what a file with this message would give: UTF-8, without the line's end."""
+        if self._encoding != "utf-8":
+            try:
+                value = value.decode(self._encoding).encode()
+            except UnicodeError:
+                return b"\xff" + value  # the parsers report this as a bad line
+        return value.rstrip(b"\r\n")
 
     def _description(self) -> Description:
         if self._first_seen is None:

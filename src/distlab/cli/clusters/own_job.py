@@ -51,7 +51,15 @@ from distlab.jobs import (
 from distlab.jobs.finding import find_files, input_lines, unread
 from distlab.jobs.job_file import digest_of
 from distlab.jobs.named_inputs import TOPIC, Input, find_inputs
-from distlab.jobs.output import SUCCESS, Identity, check_store, claimed, mark_followed, mark_success
+from distlab.jobs.output import (
+    START_AGAIN,
+    SUCCESS,
+    Identity,
+    check_store,
+    claimed,
+    mark_followed,
+    mark_success,
+)
 from distlab.jobs.stored_inputs import as_stored, relative_names
 from distlab.live import FolderStore, Live, ProgramError, as_event
 from distlab.live.records.follow import Follower
@@ -157,6 +165,8 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
         else f"done after {time.monotonic() - began:.1f} s"
     )
     screen.lines([styled(f"  {ending}", "good"), *(styled(f"  {line}") for line in summary)])
+    if was_complete and (command.options.follow or any(each.topics for each in inputs)):
+        warnings.append(styled(f"  A finished job reads no new input. {START_AGAIN}.", "odd"))
     screen.lines(warnings)
     return PASSED
 
