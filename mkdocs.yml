@@ -59,6 +59,7 @@ nav:
           - labs/lab5-unaligned.md
           - labs/lab5-ends.md
           - labs/lab5-jobs.md
+          - labs/lab5-together.md
           - labs/lab5-warmup.md
       - "6 Coordination":
           - labs/lab6.md

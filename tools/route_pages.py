@@ -29,6 +29,8 @@ POINTS_PER_HOUR = 10
 WIDTH, HEIGHT, GAP = 180, 44, 18
 """The size of a stage in the README's map, and the space between stages, in pixels."""
 
+END_OF_CORE = "[All five systems together](lab5-together.md)"
+
 _BLOCK = re.compile(r"(?<=<!-- BEGIN ROUTE -->\n).*?(?=<!-- END ROUTE -->)", re.DOTALL)
 _WEEK = re.compile(r"^(\| (\d+|Total) \|[^|]*\|([^|]*)\| )[^|]*(?= \|)", re.MULTILINE)
 
@@ -138,9 +140,7 @@ class RoutePages:
     def _next_core(self, page: str) -> str:
         order = list(self._efforts)
         later = order[order.index(self._parts_on(page)[-1]) + 1 :]
-        return next(
-            (self._link(p, page) for p in later if p in self._common), "[a track](index.md)"
-        )
+        return next((self._link(p, page) for p in later if p in self._common), END_OF_CORE)
 
     def _summary(self) -> Iterator[str]:
         afternoon, core, *others = (self.hours(track.parts) for track in self._tracks)
@@ -168,6 +168,8 @@ class RoutePages:
                 for title, file in self._lectures_of(stage.parts):
                     item += f" [Lecture {title.partition('.')[0]}](../lectures/{file}){{.lecture}}"
                 yield item
+            if track is core:
+                yield f"- {END_OF_CORE} *10 minutes*"
             yield "\n</div>\n<!-- END UNRELEASED -->"
         yield "</div>\n"
         for stage in shortcuts():
