@@ -122,6 +122,8 @@ def test_every_replica_is_compacted_while_a_producer_never_pauses(kafka):
     for broker in map(kafka.node, BROKERS):
         log = broker.partitions["t-0"].log
         assert next(log.batches(broker.disk))[0].base_offset > 0
+    kafka.wait(2)
+    assert len(offsets(kafka)) <= 4
 
 
 def test_an_uncommitted_record_replaces_no_committed_one(kafka):

@@ -16,7 +16,6 @@ from msgspec import Struct, structs
 from distlab.core import Disk
 from grading.lab2_log.shared.client import batches_in
 from grading.lab2_log.shared.compression import decoded, is_rewritable, is_undated, latest_timestamp
-from grading.lab2_log.shared.topic_configs import SEGMENT_AGE, SEGMENT_BYTES
 from labs.lab2_log.brokers import LogConfig
 from labs.lab2_log.replicas import Partition
 
@@ -82,8 +81,8 @@ class Cleaning(Struct):
             ages = (now - one.timestamp for one in decoded(batch) if one.value is None)
             self.tombstone_delay = max(self.tombstone_delay, max(ages, default=0))
 
-    def clean(self, disk: Disk, partition: Partition, now: int) -> None:
-        """Remove what may be removed, and set how the log starts segments until the next round."""
+    def clean(self, disk: Disk, partition: Partition, now: int) -> bool:
+        """Remove what may be removed. Return False if compaction must wait for a commit."""
         log = partition.log
         if self.compacts and not set(disk.files(f"{partition.name}/")) <= set(self.files):
             self.closed = log.end
@@ -105,10 +104,7 @@ class Cleaning(Struct):
             self.closed = None
         self.files = tuple(disk.files(f"{partition.name}/")) if self.compacts else ()
         log.config = self.between_rounds()
-        if is_pending and not is_due:
-            # Under steady writes, a segment that closes before the next round would again be uncommitted.
-            size = max(self.config.segment_bytes, SEGMENT_BYTES)
-            log.config = structs.replace(log.config, segment_bytes=size, segment_age=SEGMENT_AGE)
+        return not is_pending or is_due
 
     def between_rounds(self) -> LogConfig:
         """Return the settings for the solution's own timer, which must remove nothing: it counts microseconds."""

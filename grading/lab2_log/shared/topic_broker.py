@@ -48,7 +48,7 @@ class Clean(Timer, frozen=True):
 
 
 class Inspect(Timer, frozen=True):
-    """A timer for continuing with a partition that had too many new batches for one round of cleaning."""
+    """A timer for continuing with a partition whose round of cleaning is not finished."""
 
     partition: str
 
@@ -196,10 +196,12 @@ class TopicBroker(Broker):
 
     def on_inspect(self, timer: Inspect) -> None:
         cleaning, partition = self.cleanings[timer.partition], self.partitions[timer.partition]
-        if cleaning.inspect(self.disk, partition, self.now() // 1000):
-            cleaning.clean(self.disk, partition, self.now() // 1000)
-        else:
+        now = self.now() // 1000
+        if not cleaning.inspect(self.disk, partition, now):
             self.set_timer(timer, 1 * MS)
+        elif not cleaning.clean(self.disk, partition, now):
+            # Under steady writes, all closed segments are committed only for moments.
+            self.set_timer(timer, 20 * MS)
 
     # -- requests -----------------------------------------------------------------------------------------------------
 

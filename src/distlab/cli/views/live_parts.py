@@ -25,16 +25,7 @@ def whose_code(runs: LiveRuns, run: str, replaced: Sequence[Part]) -> list[str]:
     else:
         lines = [f"your code, wherever this cluster needs it: {_names(lab, own) or 'none'}"]
 
-    ours = [part for part in running if part in replaced]
-    if absent := [part for part in ours if part in missing]:
-        lines.append(f"not written yet, so our solution is used: {_names(lab, absent)}")
-    for part in ours:
-        if part not in missing:
-            sharing = [other for other in missing if set(other.modules) & set(part.modules)]
-            lines.append(
-                f"our solution also replaces your {lab.name_of(part)}, because this run needs "
-                f"{_names(lab, sharing) or 'another part'} in the same files"
-            )
+    lines += _replacements(lab, [part for part in running if part in replaced])
     held = withholding(lab)
     if absent := [part for part in running if part in missing and part.code in held.withheld]:
         lines.append(
@@ -56,8 +47,21 @@ def whose_parts(lab: Lab, codes: Sequence[str], replaced: Sequence[Part], what: 
         )
     own = [part for part in used if part not in replaced]
     lines = [f"your code in this run: {_names(lab, own) or 'none'}"]
-    if ours := [part for part in used if part in replaced]:
-        lines.append(f"not written yet, so our solution is used: {_names(lab, ours)}")
+    return lines + _replacements(lab, [part for part in used if part in replaced])
+
+
+def _replacements(lab: Lab, ours: Sequence[Part]) -> list[str]:
+    """Say why our solution runs in place of these parts."""
+    missing, lines = unwritten(lab), []
+    if absent := [part for part in ours if part in missing]:
+        lines.append(f"not written yet, so our solution is used: {_names(lab, absent)}")
+    for part in ours:
+        if part not in missing:
+            sharing = [other for other in missing if set(other.modules) & set(part.modules)]
+            lines.append(
+                f"our solution also replaces your {lab.name_of(part)}, because this run needs "
+                f"{_names(lab, sharing) or 'another part'} in the same files"
+            )
     return lines
 
 
