@@ -251,6 +251,7 @@ def begun(log, name):
 
 def test_a_transaction_is_read_when_it_commits_and_its_offsets_count_with_it(log):
     create(log, "paid")
+    create(log, "in", 2)
     with (
         contextlib.closing(consumer(log, "careful")) as careful,
         contextlib.closing(consumer(log, "eager", isolation_level="read_uncommitted")) as eager,

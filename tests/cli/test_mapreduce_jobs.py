@@ -175,6 +175,12 @@ def test_an_mrjob_program_has_steps_files_arguments_and_sorted_values(project):
         ("def map(line): yield 'a\\nb'", [], FAILED, "line break"),
         ("import os\ndef map(line): os._exit(3)", [], FAILED, "aborted"),
         ("import os\ndef map(line): yield os.getpid()", ["--check"], FAILED, "output differs"),
+        (
+            "seen = []\ndef map(line):\n    yield len(seen)\n    seen.append(line)",
+            ["--check", "--maps=2"],
+            FAILED,
+            "because of how the input was split",
+        ),
         ("mapper = 'no-such-command | cat'", [], FAILED, "also fails without input"),
         ("def map(line): yield 1, 1\nreducer = max", [], USAGE, "call it reduce"),
         ("mapper = 'cat'\nreducer = 'aggregate'", [], USAGE, "aggregate is not supported"),

@@ -139,7 +139,14 @@ def test_a_check_names_the_cause_of_a_difference_and_does_not_call_the_output_ri
     summary = summary_of(SKIPPERS["commands"], TABLE, check=True, **options)
     assert f"only because of {cause}" in summary
     assert "right" not in summary
-    assert ("3 mappers share input-0" in summary) == (options["maps"] == 3)
+    assert ("input-0 was divided into 3 pieces" in summary) == (options["maps"] == 3)
+
+
+def test_a_check_only_warns_about_a_combiner_that_runs_for_each_share_of_a_spool(small_memory):
+    job = "mapper = 'cat'\ncombiner = 'wc -l'\nreducer = 'cat'"
+    assert "Does the combiner change the result?" in summary_of(
+        job, gzip.compress(TABLE), check=True
+    )
 
 
 def test_a_setting_for_splits_that_hadoop_streaming_ignores_gets_a_note():

@@ -141,8 +141,8 @@ def test_an_uncommitted_record_replaces_no_committed_one(kafka):
 def test_a_tombstone_with_an_old_timestamp_is_kept_for_the_whole_retention(kafka):
     kafka.create("t", cleanup_policy="compact", segment_bytes=1024, delete_retention_ms=10_000)
     write(kafka, key=b"gone")
-    write(kafka, key=b"gone", value=None, age=MINUTE)
-    for seconds, expected in ((5, [None]), (7, [None]), (2, [])):
+    write(kafka, key=b"gone", value=None, age=kafka.now() - 1000)
+    for seconds, expected in ((5, [None]), (9, [None]), (2, [])):
         write(kafka, 3)
         kafka.wait(seconds)
         assert [one.value for one in kafka.read("t") if one.key == b"gone"] == expected
@@ -171,14 +171,30 @@ def test_a_producer_continues_after_the_log_has_lost_its_batches(kafka, cause):
 
 @pytest.mark.parametrize("first", [0, 40])
 def test_a_batch_does_not_overtake_one_that_has_failed(kafka, first):
-    kafka.create("t")
+    kafka.create("t", retention_bytes=1000, segment_bytes=1024)
+    write(kafka, 4)
+    kafka.wait(2)
     earlier, later = (batch_of([record(kafka)], (7, 0, first + n)) for n in (0, 1))
     assert kafka.produce("t", earlier[:-1] + b"!").error == CORRUPT
     assert kafka.produce("t", later).error == OUT_OF_ORDER
-    assert [kafka.produce("t", batch).offset for batch in (earlier, later)] == [0, 1]
+    assert [kafka.produce("t", batch).offset for batch in (earlier, later)] == [4, 5]
 
 
-@pytest.mark.parametrize(("policy", "sequence"), [("delete", 9), ("compact", 0)])
+def test_a_batch_that_arrives_after_its_accepted_successor_is_not_acknowledged_unstored(kafka):
+    kafka.create("t", retention_bytes=1000, segment_bytes=1024)
+    write(kafka, 4)
+    kafka.wait(2)
+    write(kafka, producer=(7, 0, 1))
+    assert kafka.produce("t", batch_of([record(kafka)], (7, 0, 0))).error == OUT_OF_ORDER
+
+
+def test_a_log_that_has_lost_nothing_accepts_no_gap_from_an_unknown_producer(kafka):
+    kafka.create("t", cleanup_policy="compact")
+    write(kafka)
+    assert kafka.produce("t", batch_of([record(kafka)], (7, 0, 1))).error == 59
+
+
+@pytest.mark.parametrize(("policy", "sequence"), [("delete", 9), ("compact", 9), ("compact", 0)])
 def test_a_real_gap_and_a_very_old_duplicate_are_refused(kafka, policy, sequence):
     kafka.create("t", cleanup_policy=policy)
     for number in range(7):
@@ -244,7 +260,6 @@ def test_without_the_coordinators_log_nothing_aborted_returns_and_nothing_hangs(
         kafka.ask(26, 1, commit=False, **who)
     write(kafka, value=b"plain")
     kafka.restart("kafka", loses_files=True)
-    kafka.read("t", is_committed=True)
     assert [one.value for one in kafka.read("t", is_committed=True)] == [b"plain"]
 
 

@@ -152,7 +152,6 @@ class Run:
         for owner, producer in self.transactional.items():
             self.end(producer, commits=False)
             self.transactional[owner] = self.new_producer(owner)
-        self.kafka.read(TOPIC, is_committed=True)
         self.kafka.wait(1)
 
     def recreate(self):

@@ -3,7 +3,9 @@
 from __future__ import annotations
 
 import io
-from contextlib import redirect_stdout
+import sys
+from contextlib import AbstractContextManager, redirect_stdout
+from typing import BinaryIO
 
 import msgspec
 
@@ -12,10 +14,14 @@ from distlab.jobs import JobFailed
 from distlab.jobs.comparison import difference
 from distlab.jobs.mapreduce.kinds import prepared
 from distlab.jobs.mapreduce.plain import PlainStep
-from distlab.jobs.mapreduce.program import Settings
-from distlab.jobs.mapreduce.splits import Segment, joined, segments_in
+from distlab.jobs.mapreduce.program import Program, Settings
+from distlab.jobs.mapreduce.splits import Segment, Spool, joined, segments_in
 from grading.lab1_mapreduce.own_job.adapter import users_code
 from labs.lab1_mapreduce.protocol import JobSpec
+
+_DIFFERS = "the output differs from that of a sequential run"
+_SPLIT = "how the input was split"
+_HEADERS = "A mapper that skips a header or remembers earlier lines needs MAPS=1"
 
 
 def check_step(store: Store, spec: JobSpec, lines: list[bytes]) -> str:
@@ -32,29 +38,37 @@ def check_step(store: Store, spec: JobSpec, lines: list[bytes]) -> str:
     if not found:
         return "a sequential run has the same output"
     # A mapper such as "wc -l" has one result for each piece, but one that skips a header loses a line in each.
-    is_divided = settings.maps > 1 or settings.pieces > len(files)
+    is_cut = settings.pieces > len(files)
+    has_spool = any(isinstance(each.lines, Spool) for split in splits for each in split)
+    is_divided = is_cut or has_spool or settings.maps > 1
     if (is_divided or settings.reduces > 1) and lines == _output(settings, splits):
         with users_code():
             unsplit = prepared(settings, store, spec.inputs, settings.reduces, len(files))
         if settings.reduces > 1 and (not is_divided or lines == _output(unsplit, [files])):
-            cause, remedy = "the number of reducers", "REDUCES=1"
+            cause, advice = "the number of reducers", "Try REDUCES=1"
         else:
-            cause, remedy = (
-                "how the input was split",
-                "MAPS=1" + " REDUCES=1" * (settings.reduces > 1),
-            )
-        return (
-            f"warning: the output differs from that of a sequential run, only because of {cause}:\n{found}\n"
-            f"If the job skips a header or keeps state between lines or keys, this output may be wrong: try {remedy}"
-        )
+            cause, advice = _SPLIT, _HEADERS if is_cut else "Does the combiner change the result?"
+        return f"warning: {_DIFFERS}, only because of {cause}:\n{found}\nThis output may be wrong. {advice}"
+    if is_divided and lines == _output(settings, splits, _StepWithoutMemory):
+        raise JobFailed(f"{_DIFFERS}, only because of {_SPLIT}:\n{found}\n{_HEADERS}")
     raise JobFailed(
-        f"the output differs from that of a sequential run:\n{found}\n"
+        f"{_DIFFERS}:\n{found}\n"
         "Does the job use random numbers, the order of a set, or global variables? If not, run make grade LAB=1"
     )
 
 
-def _output(settings: Settings, splits: list[list[Segment]]) -> list[bytes]:
-    step = PlainStep(settings)
+class _StepWithoutMemory(PlainStep):
+    """Imports the job again for each task, which on a cluster has a process and global variables of its own."""
+
+    def _task(self) -> AbstractContextManager[tuple[Program, BinaryIO]]:  # type: ignore[override]
+        sys.modules.pop(self._settings.job.module, None)
+        return super()._task()
+
+
+def _output(
+    settings: Settings, splits: list[list[Segment]], kind: type[PlainStep] = PlainStep
+) -> list[bytes]:
+    step = kind(settings)
     with redirect_stdout(io.StringIO()), users_code():
         step.run(splits)
     return step.lines

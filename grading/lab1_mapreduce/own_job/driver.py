@@ -150,8 +150,7 @@ class Driver:
         for file, count in files.most_common(1):
             if count > 1 and program.notices_pieces and not program.settings.step:
                 self._summary.append(
-                    f"{count} mappers share {file}, and only the first one sees its first line; "
-                    "MAPS=1 keeps files whole"
+                    f"{file} was divided into {count} pieces for the mappers; MAPS=1 keeps files whole"
                 )
 
     def _run_step(

@@ -35,8 +35,8 @@ class Cleaning(Struct):
     """Whether compaction can rewrite all of them without losing information."""
     undated: int | None = None
     """The latest timestamp in the batches whose header lacks it."""
-    tombstone_delay: int = 0
-    """The greatest age that a tombstone had when it was inspected."""
+    tombstones: list[tuple[int, int]] = []
+    """A few recent periods, each with its end and the lowest timestamp of the tombstones that were inspected in it."""
     files: tuple[str, ...] = ()
     """The log's files after the previous round."""
     closed: int | None = None
@@ -77,9 +77,12 @@ class Cleaning(Struct):
             self.undated = max(self.undated or 0, now if latest < 0 else latest)
         if self.compacts and not is_rewritable(batch):
             self.is_rewritable = False
-        if self.compacts:
-            ages = (now - one.timestamp for one in decoded(batch) if one.value is None)
-            self.tombstone_delay = max(self.tombstone_delay, max(ages, default=0))
+        for record in decoded(batch) if self.compacts else ():
+            if record.value is None:
+                if not self.tombstones or self.tombstones[-1][0] < now:
+                    self.tombstones.append((now + self.config.delete_retention // 10, now))
+                end, lowest = self.tombstones[-1]
+                self.tombstones[-1] = end, min(lowest, record.timestamp)
 
     def clean(self, disk: Disk, partition: Partition, now: int) -> bool:
         """Remove what may be removed. Return False if compaction must wait for a commit."""
@@ -91,7 +94,7 @@ class Cleaning(Struct):
         log.config = structs.replace(
             self.config,
             compact=is_due,
-            delete_retention=self.config.delete_retention + self.tombstone_delay,
+            delete_retention=self._delete_retention(now),
             retention_time=self._retention_time(partition, now),
         )
         if (
@@ -111,6 +114,12 @@ class Cleaning(Struct):
         return structs.replace(
             self.config, retention_bytes=None, retention_time=None, compact=False
         )
+
+    def _delete_retention(self, now: int) -> int:
+        """Return an age that no recently inspected tombstone exceeds."""
+        limit = self.config.delete_retention
+        self.tombstones = [(end, lowest) for end, lowest in self.tombstones if end >= now - limit]
+        return max([limit, *(now - lowest for _, lowest in self.tombstones)])
 
     def _retention_time(self, partition: Partition, now: int) -> int | None:
         """Return None as long as the log could take a recent batch for an old one."""

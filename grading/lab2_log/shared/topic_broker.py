@@ -206,25 +206,33 @@ class TopicBroker(Broker):
     # -- requests -----------------------------------------------------------------------------------------------------
 
     def on_produce_after_gap(self, asked: ProduceAfterGap, sender: Address) -> None:
-        """Enter the batch's missing predecessor into the producers' table, so that the solution accepts the batch."""
+        """If the log may have lost the batch's predecessor, make the producers' table expect this batch."""
         partition = self.partitions.get(asked.request.partition)
         origin = origin_of(asked.request.records)
-        if partition and partition.leads and origin and self.has_forgotten(partition, origin):
-            previous = structs.replace(origin, sequence=origin.sequence - 1, count=1)
-            producers.note(partition.producers, previous, max(0, partition.log.end - 1))
+        if partition and partition.leads and origin:
+            error, _ = producers.examine(partition.producers, origin)
+            is_unknown = error == UNKNOWN_PRODUCER_ID
+            if (is_unknown and (asked.is_successor or partition.log.start > 0)) or (
+                error in (UNKNOWN_PRODUCER_ID, OUT_OF_ORDER_SEQUENCE)
+                and self.is_compacted_before(partition, origin)
+            ):
+                # Without records, the entry cannot be taken for the original of a batch that arrives later.
+                empty = structs.replace(origin, count=0)
+                producers.note(partition.producers, empty, partition.log.end)
         self.on_produce(asked.request, sender)
 
-    def has_forgotten(self, partition: Partition, origin: Origin) -> bool:
-        """Return whether the log may have lost the producer's batches just before this one."""
-        error, _ = producers.examine(partition.producers, origin)
-        if error != OUT_OF_ORDER_SEQUENCE:
-            return error == UNKNOWN_PRODUCER_ID
-        # Only compaction can remove a producer's later batches and keep an earlier one.
+    def is_compacted_before(self, partition: Partition, origin: Origin) -> bool:
+        """Return whether this is no old batch, and compaction has removed one after the producer's last stored one."""
         if not (cleaning := self.cleanings.get(partition.name)) or not cleaning.config.compact:
             return False
-        stored = (origin_of(batch) for _, batch in partition.log.batches(self.disk))
-        own = (one for one in stored if one and one.producer_id == origin.producer_id)
-        return all((one.epoch, one.sequence) < (origin.epoch, origin.sequence) for one in own)
+        end, has_gap = partition.log.start, False
+        for head, batch in partition.log.batches(self.disk):
+            end, has_gap = head.next_offset, has_gap or head.base_offset > end
+            if (stored := origin_of(batch)) and stored.producer_id == origin.producer_id:
+                if (stored.epoch, stored.sequence) >= (origin.epoch, origin.sequence):
+                    return False
+                has_gap = False
+        return has_gap
 
     def on_list_offsets(self, request: ListOffsets, sender: Address) -> None:
         """Use the solution's search, unless it would overlook a batch or cannot decompress one."""

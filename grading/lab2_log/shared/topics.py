@@ -85,10 +85,12 @@ class LiveTopics(Message, frozen=True):
 
 
 class ProduceAfterGap(Message, frozen=True):
-    """A batch whose predecessors were all acknowledged, although the leader's log may no longer have them."""
+    """A batch whose predecessors seem to be acknowledged, although the leader's log may no longer have them."""
 
     id: int
     request: Produce
+    is_successor: bool
+    """Whether the topic was created after the deletion of one, which may have had those batches."""
 
 
 class Metadata(Message, frozen=True):

@@ -111,7 +111,7 @@ from distlab.live.hosts.host import HostError
 @click.option("--follow", is_flag=True, help="let the job wait for new lines until Ctrl-C (lab 5)")
 @click.option("--args", default="", help="the arguments of an mrjob program or an App (MapReduce)")
 @click.option(
-    "--maps", type=click.IntRange(1, 64), help="the map tasks for a small input (MapReduce)"
+    "--maps", type=click.IntRange(1, 64), help="divide the input into so many pieces (MapReduce)"
 )
 @click.option("--reduces", type=click.IntRange(1), help="the job's reduce tasks (MapReduce)")
 @click.option(
