@@ -224,6 +224,7 @@ def test_after_a_common_silence_the_first_input_waits_for_the_others(opened, sil
     append("a", "1\n3\n")
     assert news(reader) == []
     now += 1
+    assert news(reader) == []
     append("b", "2\n4\n")
     assert news(reader) == ["1", "2", "3"]
 
