@@ -14,6 +14,8 @@ from distlab.grade.project.layout import lab_names, lab_number, root
 from distlab.grade.project.markers import blocks
 from distlab.grader.processes.runner import Request, grade
 
+pytestmark = pytest.mark.system
+
 ROOT = root()
 
 
@@ -54,7 +56,6 @@ def part():
     return grade(Request(labs=("lab0_rpc",), part="A", defers=True)).labs[0].parts[0]
 
 
-@pytest.mark.system
 def test_the_report_and_the_hint_name_the_first_function(labs, capsys):
     run(["grade", "--lab", "0", "--part", "a"])
     assert "remainders" in capsys.readouterr().out
@@ -62,7 +63,6 @@ def test_the_report_and_the_hint_name_the_first_function(labs, capsys):
     assert "0A: remainders in" in capsys.readouterr().out
 
 
-@pytest.mark.system
 def test_bare_skeletons_have_the_same_readme_and_first_function(labs, part):
     tree = with_readmes(ROOT, derived_tree(ROOT / "grading", Style.BARE, ["lab0_rpc"]))
     assert tree["lab0_rpc/README.md"] == (labs / "lab0_rpc/README.md").read_bytes()

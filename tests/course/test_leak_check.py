@@ -19,6 +19,8 @@ from distlab.grade.project.layout import lab_number
 from distlab.grade.solution import lab_names, load_definition
 from tests.course.test_withheld_solutions import PROJECT, SOLUTIONS, edition_of
 
+pytestmark = pytest.mark.system
+
 LABS = lab_names()
 PARTS = [lab.name_of(part) for lab in map(load_definition, LABS) for part in lab.parts]
 
@@ -47,7 +49,6 @@ def exposures(edition):
     return list(map(str, edition.secrets.in_files(files)))
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("name", PLANS)
 def test_every_assignment_of_a_plan_passes_the_leak_check(name):
     course = parse_course(plan_text(name, date(2028, 2, 7), ZoneInfo("UTC")))

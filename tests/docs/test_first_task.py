@@ -76,6 +76,6 @@ def test_a_core_page_has_only_core_parts():
 
 def test_each_page_leads_to_the_next_core_part():
     assert "route: [2B](lab2.md)" in handout("lab1.md")
-    assert "route: [a track](index.md)" in handout("lab5-checkpoints.md")
+    assert "route: [All five systems together](lab5-together.md)" in handout("lab5-checkpoints.md")
     assert "skips this page. Go to [5B1](lab5-time.md)" in handout("lab5.md")
     assert "core path skips" not in handout("lab1.md")
