@@ -26,7 +26,6 @@ PAGE = (root() / "docs/labs/lab5-together.md").read_text()
 EXAMPLES = root() / "docs/examples/together"
 PRELUDE = """set -e -o pipefail
 make() { distlab from-make "$@"; }
-examples=docs/examples/together
 """
 
 

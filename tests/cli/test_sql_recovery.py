@@ -122,7 +122,7 @@ def test_restored_recovery_files_are_not_offered_in_place_of_later_commits(tmp_p
     shutil.rmtree(project.data / "db1")
     shutil.copytree(tmp_path / "backup", project.data / "db1")
     shutil.rmtree(project.data / "coordinator")  # nobody can end the transaction now
-    (project.data / "_inventory/coordinator.files").unlink()
+    shutil.rmtree(project.data / "_inventory/coordinator.files")
     refusal = project.refusal(SETUP)
     assert "To roll back by hand" in refusal
     assert "To commit by hand" not in refusal
