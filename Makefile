@@ -51,7 +51,7 @@ plot $(if $(serves_http),live): .venv/stamp-tail
 demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
 course: ## show the course's assignments and deadlines  [PLAN= START= TIMEZONE=]
-grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= SANDBOX=1 FRESH=1 SEARCH=10m RUNS= JOBS= SCHEDULE= EXPORT=]
+grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= DETAILS=1 SANDBOX=1 FRESH=1 SEARCH=10m RUNS= JOBS= SCHEDULE= EXPORT=]
 watch:  ## grade on every save, starting with the last counterexample  [LAB= ASSIGNMENT= PART= PROMISE= SEED= SOLUTION= PRIOR=]
 replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive MINIMIZE=60s WORLD= SOLUTION= NEIGHBOURS=]
 play:   ## steer a simulated cluster in your browser  [LAB= PART= SOLUTION= ID= SCENE= LINK= TEST= CALL= PORT=]

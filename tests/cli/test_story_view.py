@@ -1,11 +1,16 @@
-"""A story fits on a screen, and says what it leaves out."""
+"""A story fits into its room, and says what it leaves out."""
 
-from distlab.cli.views.story import SCREEN, story_lines
+import random
+
+import pytest
+
+from distlab.cli.views.story import story_lines
 from distlab.trace.story import Row, Story
 
 
-def lines_of(*rows, state=(), **options):
-    return [line.plain for line in story_lines(Story(rows=rows, state=state), 80, **options)]
+def lines_of(*rows, state=(), room=24, **options):
+    story = Story(rows=rows, state=state)
+    return [line.plain for line in story_lines(story, 80, room, **options)]
 
 
 FAULTS = [Row(n, 0, "A fault.", is_fault=True, rank=5) for n in range(10, 110)]
@@ -14,11 +19,40 @@ FAULTS = [Row(n, 0, "A fault.", is_fault=True, rank=5) for n in range(10, 110)]
 def test_a_long_story_keeps_the_marked_and_relevant_steps_and_counts_the_rest():
     rows = Row(1, 0, "Marked.", is_decisive=True, rank=9), Row(2, 0, "Relevant."), *FAULTS
     lines = lines_of(*rows, state=(("node", "x"),) * 90)
-    assert len(lines) <= SCREEN
+    assert len(lines) == 24
     assert [line.split()[-1] for line in lines[1:3]] == ["Marked.", "Relevant."]
-    hidden = len(FAULTS) - str(lines).count("A fault.")
-    assert f"Left out: {hidden} steps, including {hidden} with faults" in str(lines)
-    assert str(lines_of(*rows, is_whole=True)).count("A fault.") == len(FAULTS)
+    assert "(23 of 102 steps)" in lines[0]
+    assert str(lines_of(*rows, room=None)).count("A fault.") == len(FAULTS)
+
+
+def test_the_step_that_an_experiment_has_found_is_never_left_out():
+    rows = Row(1, 0, "The cause.", rank=200), *FAULTS
+    assert "The cause." not in str(lines_of(*rows))
+    assert "The cause." in str(lines_of(*rows, cause=1))
+
+
+def test_long_steps_are_shortened_before_any_is_left_out():
+    rows = [Row(n, 0, f"Step{n} " + "word " * 40, (f"field{n}: " + "1 " * 60,)) for n in range(11)]
+    text = "\n".join(lines_of(*rows))
+    assert all(f"Step{n} " in text and f"| field{n}:" in text for n in range(11))
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_story_never_exceeds_its_room(seed):
+    draw = random.Random(seed)
+
+    def words():
+        return " ".join("x" * draw.choice([1, 5, 200]) for _ in range(draw.randint(1, 30)))
+
+    rows = (
+        Row(n, n * 999, words(), (words(),) * draw.randint(0, 3), is_decisive=n == 3, rank=n % 4)
+        for n in range(draw.randint(0, 15))
+    )
+    story = Story(rows=tuple(rows), waiting=(words(),) * draw.randint(0, 6))
+    room, width = draw.randint(0, 30), draw.choice([60, 80])
+    lines = story_lines(story, width, room)
+    assert len(lines) <= room
+    assert all(len(line) <= width for line in lines)
 
 
 def test_a_delivery_shows_the_fields_if_its_send_is_left_out():

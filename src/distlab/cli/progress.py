@@ -25,7 +25,7 @@ from distlab.grader.engine.points import result_with_points
 from distlab.grader.failures.counterexample import Counterexample, load, trace_file
 from distlab.grader.failures.counterexample import folder as runs_folder
 from distlab.grader.reports import exports
-from distlab.grader.reports.result import Frame, LabResult, PartResult, PromiseResult, Report
+from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report
 from distlab.grader.reports.sources import found_by
 from distlab.trace.files import Head, read
 from distlab.trace.page import Run, to_page
@@ -271,26 +271,19 @@ def _with_promises(old: PartResult | None, new: PartResult) -> PartResult:
 def evidence_for(
     lab: LabResult, part: PartResult, promise: PromiseResult, run: Path | None = None
 ) -> Evidence:
-    """Read the trace and source files for a failure screen, skipping any that cannot be read.
+    """Read the trace and the hints for a failure screen. A trace that cannot be read is left out.
 
     ``run`` is the trace file. It defaults to the one that was saved with the counterexample.
     """
     broken = promise.broken
     trace, head = None, Head()
-    frames: tuple[Frame, ...] = ()
-    if broken is not None:
-        frames = (*broken.decisive, *(broken.problem.frames if broken.problem else ()))
-        frames += broken.cause.places if broken.cause else ()
-        if broken.counterexample:
-            try:
-                trace, head = read((run or trace_file(broken.counterexample)).read_bytes())
-            except (OSError, DistlabError):
-                trace = None
+    if broken is not None and broken.counterexample:
+        with contextlib.suppress(OSError, DistlabError):
+            trace, head = read((run or trace_file(broken.counterexample)).read_bytes())
     known = hints.load(hints_file(lab.name))
     key = hints.key_of(known, promise.code, part.code)
     return Evidence(
         trace=trace,
-        sources={frame.file: _source(frame.file) for frame in frames},
         hints=len(known.get(key, ())),
         hints_shown=hint_memory().shown(lab.name, key),
         hints_are_the_parts=key != promise.code,
@@ -305,13 +298,6 @@ def hints_file(lab: str) -> Path:
 
 def hint_memory() -> hints.Memory:
     return hints.Memory(root() / ".distlab" / "hints.json")
-
-
-def _source(file: str) -> tuple[str, ...]:
-    try:
-        return tuple((root() / file).read_text(encoding="utf-8", errors="replace").splitlines())
-    except OSError:
-        return ()
 
 
 def draw_page(runs: Sequence[Run], saved: Counterexample | None, name: str) -> Path:

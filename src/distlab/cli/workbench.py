@@ -26,6 +26,7 @@ from distlab.cli.play.session import Player, Session
 from distlab.cli.progress import draw_pictures, hints_file
 from distlab.cli.state_folder import own_folder
 from distlab.cli.submission_archive import archive_of
+from distlab.cli.untouched_steps import with_untouched_step
 from distlab.cli.views.explained import explained, replay_verdict, warnings
 from distlab.cli.views.lab_page import unit_tests_passed
 from distlab.cli.views.replayed import ReplayVerdict, as_report
@@ -111,7 +112,7 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     if part.steps and not result.is_passed:
         explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)
         steps = StepChecks(lab, part, solution).results(explainer, defers=False)
-        result = msgspec.structs.replace(result, steps=steps)
+        result = with_untouched_step(lab.name, msgspec.structs.replace(result, steps=steps))
     elif result.unstarted:
         results = results_so_far(lab, part, solution, result.unstarted, grading.so_far())
         result = msgspec.structs.replace(result, so_far=results)

@@ -12,7 +12,7 @@ from msgspec.structs import replace
 from distlab.cli.pytest_plugin.debugger import Debugger
 from distlab.cli.pytest_plugin.gradings import Gradings
 from distlab.cli.pytest_plugin.output import Failure, as_text
-from distlab.cli.student.grade import failure_screen
+from distlab.cli.results_screen import failure_screen
 from distlab.cli.terminal.screen import View
 from distlab.cli.views.lab_page import first_step
 from distlab.cli.views.overview import FailsTogether

@@ -146,7 +146,7 @@ def _grade_fix(screen: Screen, lab: Lab) -> bool:
     with _temporary_project():
         report = _grade(screen, Request(labs=(lab.name,), part=PART, solution="reference"))
     (result,) = report.labs
-    screen.show(*(PartPage(result, part) for part in result.parts))
+    screen.show(*(PartPage(result, part, is_whole=True) for part in result.parts))
     return all_passed(report)
 
 

@@ -175,6 +175,7 @@ def _grade_again(failure: Report, solution: str) -> int:
         seed=failure.seed,
         solution=solution,
         prior=failure.prior,
+        details=True,
     )
     return code
 

@@ -13,8 +13,8 @@ from click.exceptions import Exit
 from distlab.cli.paths import Typed
 from distlab.cli.program import FAILED, PASSED, NotReady
 from distlab.cli.progress import of_one_promise, shown_before
+from distlab.cli.results_screen import failure_screen
 from distlab.cli.state_folder import folder_for, shown, spared, write
-from distlab.cli.student.grade import failure_screen
 from distlab.cli.student.replay import ask_again, find, lab_of, why_no_run
 from distlab.cli.terminal.grading_bars import Progress
 from distlab.cli.terminal.screen import Screen, styled

@@ -16,25 +16,27 @@ import time
 from pathlib import Path
 
 import click
-from msgspec import Struct
 from msgspec.structs import replace
 
 from distlab import __version__
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.progress import forget_mended, note_open_steps, remember
-from distlab.cli.student.grade import explained, failure_screen, options
+from distlab.cli.results_screen import Failure as Failure
+from distlab.cli.results_screen import failures_of, show_results
+from distlab.cli.student.grade import options
 from distlab.cli.student.hint import hint
 from distlab.cli.student.replay import replay
 from distlab.cli.student.show import show
 from distlab.cli.targets import chosen
 from distlab.cli.terminal.keys import Keys
-from distlab.cli.terminal.screen import Screen, View, plural, seconds
-from distlab.cli.views.lab_page import LabPage, PartPage
+from distlab.cli.terminal.screen import Screen, plural, seconds
+from distlab.cli.untouched_steps import with_untouched_steps
 from distlab.core import source
 from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
-from distlab.course.pages.states import failures_to_show
+from distlab.course.pages.states import is_done
 from distlab.course.publish.first_task import with_untouched_parts
+from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import root
 from distlab.grader.engine.replay import Outcome, Replayed
 from distlab.grader.failures.counterexample import Counterexample, known, load
@@ -43,7 +45,7 @@ from distlab.grader.processes.explanations import Explanations
 from distlab.grader.processes.request import Replay
 from distlab.grader.processes.runner import Request, grade, parts_of
 from distlab.grader.processes.step_runner import only_steps
-from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report
+from distlab.grader.reports.result import LabResult, Report, State
 
 QUICK_RUNS = 60
 """Random schedules per part on every save."""
@@ -51,6 +53,8 @@ LOOK_EVERY = 0.25
 CALM = 0.15
 """Seconds without a change after which a save counts as complete."""
 KEYS = "h hint   n next failure   d picture   r replay   a all runs   q quit"
+FOOTER = 3
+"""The rows for the status, the keys and the cursor."""
 
 Stamp = dict[str, tuple[int, int]]
 
@@ -85,24 +89,6 @@ def watch(
     return PASSED
 
 
-class Failure(Struct, frozen=True):
-    """A promise broken in the last grading."""
-
-    report: Report
-    lab: LabResult
-    part: PartResult
-    promise: PromiseResult
-
-
-def _failures(report: Report) -> list[Failure]:
-    return [
-        Failure(report, lab, part, promise)
-        for lab in report.labs
-        for part in lab.parts
-        for promise in failures_to_show(part)
-    ]
-
-
 class _Watch:
     """The watch loop and the state of its screen."""
 
@@ -112,6 +98,9 @@ class _Watch:
         self.screen = screen
         self.keys = keys
         self.folders = [root() / "labs" / name for name in request.labs]
+        self.report: Report | None = None
+        self.status = ""
+        """What the last grading ran, and how long it took."""
         self.failures: list[Failure] = []
         self.edited: set[str] = set()
         """The files that the last save has changed."""
@@ -145,9 +134,8 @@ class _Watch:
         began = time.monotonic()
         self._clear()
         if report := self._open_steps():
-            (lab,) = report.labs
             self.is_whole = False
-            self._show(report, [PartPage(lab, lab.parts[0])], "only these steps", began)
+            self._finished(report, "only these steps", began)
         else:
             self._last_counterexample()
             self._grade(self.request, began)
@@ -164,7 +152,8 @@ class _Watch:
                 continue
             with self.screen.working("checking the steps"):
                 result = only_steps(self.children, lab, part, self.request.prior)
-            if any(step.costs_points for step in result.steps or ()):
+            # A hang would only cost its time limit again.
+            if any(one.costs_points or one.state is State.STUCK for one in result.steps or ()):
                 graded = LabResult(lab.number, lab.name, lab.title, (result,))
                 return Report((graded,), __version__, self.request.seed, "own", self.request.prior)
         return None
@@ -202,41 +191,45 @@ class _Watch:
         runs = (
             "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
         )
-        self._show(report, [LabPage(lab) for lab in report.labs], runs, began)
+        self._finished(report, runs, began)
 
-    def _show(self, report: Report, pages: list[View], runs: str, began: float) -> None:
+    def _finished(self, report: Report, runs: str, began: float) -> None:
         forget_mended(report)
+        self.report, self.at = report, 0
+        self.status = f"{runs}, {seconds(time.monotonic() - began)}"
+        self._show()
+
+    def _show(self) -> None:
+        """Show the last results, with the chosen failure. On a terminal, nothing scrolls out of view."""
+        assert self.report is not None
+        screen, report = self.screen, with_untouched_steps(self.report)
         note_open_steps(report)
+        self.failures = self._failures(report)
+        self.at %= len(self.failures) or 1
+        rows = None
+        if screen.is_terminal:
+            self._clear()
+            rows = screen.console.height - FOOTER
         if report.fault:
-            self.screen.say(f"  not graded: {report.fault.splitlines()[0]}", "bad")
-        self.failures = _failures(report)
-        self.at = 0
-        for page in pages:
-            self.screen.show(page)
-        self.screen.say("")
-        if self.failures:
-            self._show_failure()
-        self.screen.say(
-            f"  {runs}, {seconds(time.monotonic() - began)}. Waiting for a save.", "dim"
-        )
-        self._show_keys()
-
-    def _show_failure(self) -> None:
-        one = self.failures[self.at]
-        explanations = Explanations(one.report, self.children, self.request.isolation)
-        explained(self.screen, explanations, one.lab, one.part, one.promise)
-        if explanations.report is not one.report:
-            self.failures = _failures(explanations.report)
-            one = self.failures[self.at]
+            screen.say(f"  not graded: {report.fault.splitlines()[0]}", "bad")
+        explanations = Explanations(self.report, self.children, self.request.isolation)
+        failure = self.failures[self.at] if self.failures else None
+        show_results(screen, report, failure, explanations, rows=rows)
+        if explanations.report is not self.report:
+            self.report = explanations.report
+            self.failures = self._failures(with_untouched_steps(self.report))
             if self.is_whole:
-                remember(one.report)
-        self.screen.show(failure_screen(one.report, one.lab, one.part, one.promise))
-        if len(self.failures) > 1:
-            self.screen.say(f"  failure {self.at + 1} of {len(self.failures)}", "dim")
+                remember(self.report)
+        if not self.is_whole and all(is_done(lab) and lab.points for lab in report.labs):
+            screen.say(adapt_commands("  next     Try all runs: press a, or run make grade"))
+        which = f"failure {self.at + 1} of {len(self.failures)}; " * (len(self.failures) > 1)
+        screen.say(f"  {which}{self.status}. Waiting for a save.", "dim")
+        if screen.is_terminal:
+            screen.say(f"  {KEYS}", "dim")
 
-    def _show_keys(self) -> None:
-        if self.screen.is_terminal:
-            self.screen.say(f"  {KEYS}", "dim")
+    def _failures(self, report: Report) -> list[Failure]:
+        """A quick grading leaves promises unknown that a whole one would test, so those are no failures."""
+        return [one for one in failures_of(report) if self.is_whole or one.promise.broken]
 
     def _clear(self) -> None:
         if self.screen.is_terminal:
@@ -257,10 +250,8 @@ class _Watch:
                 self._clear()
                 self._grade(replace(self.request, runs=None), time.monotonic())
             case "n" if self.failures:
-                self.at = (self.at + 1) % len(self.failures)
-                self._clear()
-                self._show_failure()
-                self._show_keys()
+                self.at += 1
+                self._show()
             case "h" if one and one.promise in one.part.step_failures:
                 self._command(hint, ["--lab", one.lab.name, "--part", one.part.code])
             case "h":
@@ -270,7 +261,7 @@ class _Watch:
                 self._command(hint, [*arguments, *(["--promise", one.promise.code] if one else [])])
             case "d" if name:
                 self._command(show, ["--id", name, "--open"])
-            case "r" if name:
+            case "r" if one and one.promise.broken:
                 self._command(replay, ["--id", name])
         return False
 

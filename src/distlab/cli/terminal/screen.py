@@ -182,6 +182,18 @@ def wrapped(text: str, width: int, indent: str = "", first: str | None = None) -
     ) or [indent if first is None else first]
 
 
+def clipped(
+    text: str, width: int, most: int | None, indent: str = "", first: str | None = None
+) -> list[str]:
+    """Wrap ``text`` into at most ``most`` lines. An ellipsis marks a cut."""
+    lines = wrapped(text, width, indent, first)
+    if most is None or len(lines) <= most:
+        return lines
+    # The next line fills the last one, because a single value may be longer than the rest of a line.
+    last = f"{lines[most - 1]} {lines[most].strip()}"
+    return [*lines[: most - 1], f"{last[: width - 1].rstrip()}…"]
+
+
 def rule(left: str, right: str, width: int, style: str = "head") -> list[Text]:
     """Return a screen's header line: ``-- LEFT --------- RIGHT``."""
     space = width - len(left) - len(right) - 8

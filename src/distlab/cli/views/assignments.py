@@ -192,4 +192,4 @@ class Standing:
         ]:
             text = f"These parts are in no assignment, so their points do not count: {', '.join(extra)}"
             lines += _lines(text, width, "dim", "  ")
-        return [Text(), *lines] if lines else []
+        return lines

@@ -7,9 +7,8 @@ from html import escape
 from pathlib import Path
 from types import MappingProxyType
 
-from distlab.cli.views.cause import cause_heading, turn_heading
 from distlab.cli.views.failure import is_program_error
-from distlab.cli.views.step_list import advice
+from distlab.cli.views.step_list import advice, word_of
 from distlab.course.pages.states import WORDS, failures_to_show, with_state
 from distlab.course.prose import prose_as_html
 from distlab.course.publish.first_task import first_task, is_begun, own_progress
@@ -17,6 +16,7 @@ from distlab.course.teaching.steps import Stub
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.lints.lint import Finding
 from distlab.grader.reports.charts import chart_as_html
+from distlab.grader.reports.diagnosis import Place, places_of
 from distlab.grader.reports.exports import steps_as_html
 from distlab.grader.reports.result import Break, Frame, PartResult, PromiseResult, State
 from distlab.grader.reports.sources import found_by
@@ -48,7 +48,7 @@ def explained(
 def _step_list(part: PartResult) -> str:
     items = []
     for step in part.steps or ():
-        word, style = WORDS[step.state]
+        word, style = word_of(step, step is part.current_step)
         page = escape(step.page.replace(".md", ".html"))
         items.append(
             f'<li><span class="{style}">{word}</span> <a href="{page}">{escape(step.title)}</a>'
@@ -117,18 +117,10 @@ def _section(
     facts = (
         ("Expected", found.expected),
         ("Got", found.got),
-        ("Like a known bug", promise.like),
+        ("Similar known bug", promise.like),
         ("Found", found_by(found.found)),
         ("Our fault", found.apology),
     )
-    frames = found.decisive or (found.problem.frames if found.problem is not None else ())
-    code = "".join(map(_frame, frames[-3:]))
-    if found.cause is not None:
-        code = f"<p>{escape(cause_heading(found))}\n" + "".join(
-            _frame(place) + (note and f"<p>{escape(note)}\n") for place, note in found.cause.noted()
-        )
-        if found.cause.turn:
-            code += f"<p>{escape(turn_heading(found.cause))}\n{_listed(found.cause.turn)}"
     picture = (
         f'<p><a class="picture" href="pictures/{escape(found.counterexample)}.html">See the run</a>'
         f' · <a href="replay#{escape(found.counterexample)}">Replay it on your current code</a>'
@@ -136,13 +128,13 @@ def _section(
         else ""
     )
     story = stories.get(found.counterexample)
+    code = "".join(map(_named_place, places_of(found, story)))
     told = _listed(found.story or found.standing or found.asked) if story is None else ""
     return (
         f'<section><h3><span class="{style}">{word}</span> {_title(promise)}</h3>\n'
         f"<p>{escape(found.reason)}{escape(f' {story.why}') if story and story.why else ''}\n"
-        f"{as_html(story) if story else ''}"
-        f"{code}"
         f"<dl>{''.join(f'<dt>{name}<dd>{escape(text)}' for name, text in facts if text)}</dl>\n"
+        f"{code}{as_html(story) if story else ''}"
         f"{chart_as_html(found.plot)}{steps_as_html(found.steps)}{told}{_printed(found.printed)}"
         f"{picture}{_folded(hints)}</section>\n"
     )
@@ -167,6 +159,15 @@ def _folded(hints: Sequence[str], number: int = 1) -> str:
     hint = prose_as_html(hints[number - 1])
     inside = f"<p>{hint}</p>{_folded(hints, number + 1)}"
     return f"<details><summary>Hint {number} of {len(hints)}</summary>{inside}</details>"
+
+
+def _named_place(place: Place) -> str:
+    frame = place.frame
+    function = escape(frame.function and f" in {frame.function}")
+    code = f"<pre>{escape(frame.code)}</pre>" * place.is_line
+    evidence = f"<p>{escape(place.evidence)}" * bool(place.evidence)
+    name = f"{_place(frame.file, frame.line)}{function}"
+    return f'<p class="frame"><b>{escape(place.label)}:</b> {name}{code}{evidence}\n'
 
 
 def _frame(frame: Frame) -> str:

@@ -1,22 +1,24 @@
-"""Page of one lab, for ``make grade LAB=2``: a line or two for each promise."""
+"""The results of a lab and of a part, for ``make grade LAB=2``. Only ``DETAILS=1`` gives each promise its own row."""
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from rich.text import Text
 
-from distlab.cli.terminal.screen import joined, plural, seconds, styled, wrapped
+from distlab.cli.terminal.screen import clipped, joined, plural, seconds, styled, wrapped
+from distlab.cli.views.commands import command_lines
 from distlab.cli.views.step_list import StepList
 from distlab.course.pages.states import (
+    BROKEN,
     WORDS,
     broken,
     how_looked,
+    is_done,
     short_name,
     steps_done,
     why_unknown,
     with_state,
 )
+from distlab.course.pages.states import is_begun as shows_work
 from distlab.course.publish.first_task import first_task, is_begun, own_progress
 from distlab.course.teaching.steps import stubs_of
 from distlab.grade.project.commands import adapt_commands
@@ -31,6 +33,7 @@ from distlab.grader.reports.result import (
     failing_together,
 )
 from distlab.grader.reports.sources import found_by
+from distlab.trace.labels import cut
 
 STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 """Widths of the columns next to the promise itself."""
@@ -38,81 +41,109 @@ STATE, POINTS, CODE, EVIDENCE = 9, 7, 9, 15
 _NAMED = 2
 """The maximum number of runs that are listed for one error."""
 _NAMED_PASSES = 30
+_MOST_WARNINGS = 3
+_NAME_WORDS = 4
+"""A promise's title begins with its name if a colon follows within this many words."""
 
 
 class LabPage:
-    """View of a lab, with all its parts and promises."""
+    """View of a lab: a row for each part that is begun, or with ``is_whole`` the page of each part."""
 
-    def __init__(self, lab: LabResult) -> None:
-        self.lab = lab
+    def __init__(self, lab: LabResult, *, is_whole: bool = False) -> None:
+        self.lab, self.is_whole = lab, is_whole
 
     def render(self, width: int) -> list[Text]:
         lab = self.lab
-        title = f"{short_name(lab)} - {lab.title}"
-        points = f"{lab.earned}/{lab.points} points"
-        if failing_together(lab):
-            points += ", not done"
-        gap = max(2, width - len(title) - len(points))
-        lines = [joined((title, "head"), " " * gap, points)]
+        points = f"{lab.earned}/{lab.points} points" + ", not done" * bool(failing_together(lab))
+        lines = [_heading(f"{short_name(lab)} - {lab.title}", points, width)]
+        if self.is_whole:
+            for part in lab.parts:
+                lines += [Text(), *PartPage(lab, part, is_whole=True).render(width)]
+            return lines
         for part in lab.parts:
-            lines += [Text(), *PartPage(lab, part).render(width)]
-        return lines
+            if part.fault or shows_work(part):
+                lines += PartPage(lab, part).row(width)
+        waiting = [lab.name_of(part) for part in lab.parts if not (part.fault or shows_work(part))]
+        return [*lines, *_row("to do", "dim", ", ".join(waiting), width)]
 
 
 class PartPage:
-    """View of a part: its promises, or what to write first."""
+    """View of a part: its promises, its steps, or what to write first."""
 
-    def __init__(self, lab: LabResult, part: PartResult) -> None:
-        self.lab = lab
-        self.part = part
+    def __init__(self, lab: LabResult, part: PartResult, *, is_whole: bool = False) -> None:
+        self.lab, self.part, self.is_whole = lab, part, is_whole
+
+    def row(self, width: int) -> list[Text]:
+        """Return the part's line among the lab's other parts, and whatever may cost points unnoticed."""
+        part = self.part
+        if part.shows_only_steps and not part.step_failures:
+            word, style = "begun", ""
+        elif failures := broken(part) or part.step_failures or broken(part.together or part):
+            word, style = WORDS[failures[0].state]
+        elif is_done(part):
+            word, style = WORDS[State.PASSED]
+        else:
+            word, style = ("begun", "") if part.unstarted else WORDS[State.UNKNOWN]
+        numbers = standing(part)
+        across = width - 2 - STATE - len(numbers) - 1
+        title = cut(f"{self.lab.name_of(part)} {part.title}", across)
+        line = joined((f"  {word:<{STATE}}", style), f"{title:<{across}} ", (numbers, "dim"))
+        warnings = self._warnings(width) if is_done(part) else []
+        return [line, *self._fault(width), *self._refused(width), *warnings]
 
     def render(self, width: int) -> list[Text]:
         part = self.part
+        cost = "reused" if part.reused else seconds(part.seconds) if part.seconds else ""
         title = f"{self.lab.name_of(part)} {part.title}"
-        numbers = f"{part.earned}/{part.points}"
-        if part.current_step:
-            numbers = f"{steps_done(part)}  {numbers}" if part.promises else steps_done(part)
-        if part.reused:
-            numbers += "  reused"
-        elif part.seconds:
-            numbers += f"  {seconds(part.seconds)}"
-        gap = max(2, width - len(title) - len(numbers))
-        lines = [joined((title, "head"), " " * gap, (numbers, "dim"))]
+        heading = _heading(title, f"{standing(part)}  {cost}".rstrip(), width)
         if part.fault:
-            text = f"the grader itself failed: {part.fault.splitlines()[0]}"
-            text += ". This is not a result for your program. Please report it."
-            left = " " * (2 + STATE)
-            return [
-                *lines,
-                *(styled(x, "odd") for x in wrapped(text, width, left, f"  {'unknown':<{STATE}}")),
-            ]
-        steps = StepList(self.lab, part).render(width) if part.steps else []
+            return [heading, *self._fault(width)]
+        notes = [*self._refused(width), *self._warnings(width)]
+        steps = StepList(self.lab, part, is_whole=self.is_whole).render(width) if part.steps else []
+        if part.shows_only_steps and not (self.is_whole and broken(part)):
+            return [heading, *notes, *steps]
+        if part.is_not_started and part.promises:
+            return [heading, *steps, *self._not_started(width)]
+        promises = self._each_promise(width) if self.is_whole else self._by_state(width)
+        rest = self._not_started(width) if part.so_far and part.unstarted else []
+        return [heading, *promises, *self._together(width), *notes, *steps, *rest]
+
+    def _by_state(self, width: int) -> list[Text]:
+        part, lines = self.part, []
+        if passed := with_state(part, State.PASSED):
+            runs = f" in {plural(part.runs, 'run')}" if part.runs and is_done(part) else ""
+            lines += _row(*WORDS[State.PASSED], plural(len(passed), "promise") + runs, width)
+            lines[-1] += styled(adapt_commands("  (DETAILS=1 lists all)"), "dim")
+        for state in (*BROKEN, State.SKIPPED, State.UNKNOWN):
+            promises = with_state(part, state)
+            names = ", ".join(map(_name, promises))
+            if len(names) > width - 2 - STATE:
+                names = ", ".join(promise.code for promise in promises)
+            lines += _row(*WORDS[state], names, width)
+        return lines if broken(part) else [*lines, *self._troubles(width)]
+
+    def _each_promise(self, width: int) -> list[Text]:
+        rows = [line for promise in self.part.promises for line in promise_lines(promise, width)]
+        return [*rows, *(self._seen(width) if self.part.seen else ()), *self._troubles(width)]
+
+    def _fault(self, width: int) -> list[Text]:
+        if not self.part.fault:
+            return []
+        text = f"the grader itself failed: {self.part.fault.splitlines()[0]}"
+        text += ". This is not a result for your program. Please report it."
+        return _row("unknown", "odd", text, width)
+
+    def _warnings(self, width: int) -> list[Text]:
+        part = self.part
         # The steps say more precisely what is needed of other parts.
         is_advised = not part.steps or (
             not part.current_step and with_state(part, State.NOT_STARTED)
         )
-        warnings = [text for text in part.warnings if is_advised or not text.startswith(ADVICE)]
-        if part.shows_only_steps:
-            if codes := [promise.code for promise in broken(part)]:
-                text = f"{', '.join(codes)}, which later steps may repair. To see why, add PROMISE={codes[0]}"
-                steps += (
-                    styled(x, "dim")
-                    for x in wrapped(adapt_commands(text), width, " " * 11, "  broken   ")
-                )
-            return [*lines, *steps, *self._refused(width), *_warnings(warnings, width)]
-        if part.is_not_started and part.promises:
-            return [*lines, *steps, *self._not_started(width)]
-        for promise in part.promises:
-            lines += promise_lines(promise, width)
-        if part.so_far and part.unstarted:
-            lines += self._not_started(width)
-        lines += self._together(width)
-        if part.seen:
-            lines += self._seen(width)
-        lines += self._troubles(width)
-        lines += self._refused(width)
-        lines += _warnings(warnings, width)
-        return [*lines, Text(), *steps] if steps else lines
+        texts = [text for text in part.warnings if is_advised or not text.startswith(ADVICE)]
+        if not self.is_whole and len(texts) > _MOST_WARNINGS + 1:
+            more = f"{len(texts) - _MOST_WARNINGS} more, which DETAILS=1 lists"
+            texts = [*texts[:_MOST_WARNINGS], adapt_commands(more)]
+        return [line for text in texts for line in _row("warning", "odd", text, width)]
 
     def _not_started(self, width: int) -> list[Text]:
         waiting = with_state(self.part, State.NOT_STARTED)
@@ -120,30 +151,23 @@ class PartPage:
         where = start[0] or ", ".join(self.part.modules)
         verb = "Continue" if is_begun(self.part) else "Begin"
         text = f"{plural(len(waiting), 'promise')} to keep. {verb} in {where}"
-        lines = wrapped(
-            text + (f": {start[1]}" if start[1] else ""),
-            width,
-            " " * (2 + STATE),
-            f"  {'to do':<{STATE}}",
-        )
-        if command := steps_command(self.lab, self.part):
-            lines += wrapped(command, width, " " * (2 + STATE), f"  {'hint':<{STATE}}")
-        if page := _handout(self.lab, self.part):
-            lines += wrapped(f"docs/{page}", width, " " * (2 + STATE), f"  {'read':<{STATE}}")
-        return [*self._so_far(width), *(styled(line, "dim") for line in lines)]
+        lines = _row("to do", "", text + (f": {start[1]}" if start[1] else ""), width)
+        page = _handout(self.lab, self.part)
+        commands = [("hint", steps_command(self.lab, self.part)), ("read", page and f"docs/{page}")]
+        offered = command_lines([each for each in commands if each[1]], width)
+        return [*self._so_far(width), *lines, *offered]
 
     def _so_far(self, width: int) -> list[Text]:
-        so_far = own_progress(self.part)
-        rows = [("FAIL", "bad", text) for text in so_far.failed[:_NAMED]]
+        so_far, lines = own_progress(self.part), []
         if so_far.passed:
             count = len(so_far.passed)
             more = f"; and {count - _NAMED_PASSES} more" if count > _NAMED_PASSES else ""
-            names = "; ".join(so_far.passed[:_NAMED_PASSES])
-            rows.insert(0, ("ok", "good", f"{plural(count, 'test')} so far: {names}{more}"))
-        lines: list[Text] = []
-        for word, style, text in rows:
-            row = wrapped(text, width, " " * (2 + STATE), f"  {word:<{STATE}}")
-            lines += (styled(line, style) for line in row)
+            text = (
+                f"{plural(count, 'test')} so far: {'; '.join(so_far.passed[:_NAMED_PASSES])}{more}"
+            )
+            lines += _row("ok", "good", text, width, None if self.is_whole else 4)
+        for text in so_far.failed[:_NAMED]:
+            lines += _row("FAIL", "bad", text, width)
         return lines
 
     def _together(self, width: int) -> list[Text]:
@@ -152,11 +176,8 @@ class PartPage:
             return []
         if failed := broken(self.part.together):
             codes = ", ".join(promise.code for promise in failed)
-            word, style, text = "FAIL", "bad", f"together with your other parts: {codes}"
-        else:
-            word, style, text = "ok", "good", "together with your other parts"
-        lines = wrapped(text, width, " " * (2 + STATE), f"  {word:<{STATE}}")
-        return [styled(line, style) for line in lines]
+            return _row("FAIL", "bad", f"together with your other parts: {codes}", width)
+        return _row("ok", "good", "together with your other parts", width)
 
     def _seen(self, width: int) -> list[Text]:
         runs = max(1, self.part.runs)
@@ -173,8 +194,7 @@ class PartPage:
             f"{'; '.join(self.part.refused)}. Classes are graded in a sandbox, where this fails: see "
             f"make grade LAB={self.lab.argument} PART={self.part.code.lower()} SANDBOX=1"
         )
-        text = adapt_commands(text)
-        return [styled(line, "bad") for line in wrapped(text, width, "          ", "  refused ")]
+        return _row("refused", "bad", adapt_commands(text), width)
 
     def _troubles(self, width: int) -> list[Text]:
         """Return lines that list the runs that ended with an error, grouped by error."""
@@ -185,8 +205,31 @@ class PartPage:
                 f"{len(runs)} of {plural(self.part.runs, 'run')} ended in {how}: "
                 f"{'; '.join(map(found_by, runs[:_NAMED]))}{more}"
             )
-            lines += wrapped(text, width, "          ", "  crashed ")
-        return [styled(line, "bad") for line in lines]
+            lines += _row("crashed", "bad", text, width)
+        return lines
+
+
+def standing(part: PartResult) -> str:
+    """Return the part's points, or its steps while it is so incomplete that the points say little."""
+    points = f"{part.earned}/{part.points} points"
+    if not part.shows_only_steps:
+        return points
+    return f"{steps_done(part)} pass" + f", {points}" * bool(part.earned)
+
+
+def _heading(title: str, numbers: str, width: int) -> Text:
+    across = width - len(numbers) - 2
+    return joined((f"{cut(title, across):<{across}}", "head"), "  ", numbers)
+
+
+def _row(word: str, style: str, text: str, width: int, most: int | None = None) -> list[Text]:
+    lines = clipped(text, width, most, " " * (2 + STATE), f"  {word:<{STATE}}")
+    return [styled(line, style) for line in lines] if text else []
+
+
+def _name(promise: PromiseResult) -> str:
+    name, colon, _ = promise.title.partition(":")
+    return f"{promise.code} {name}" if colon and len(name.split()) <= _NAME_WORDS else promise.code
 
 
 def _handout(lab: LabResult, part: PartResult) -> str:
@@ -194,13 +237,6 @@ def _handout(lab: LabResult, part: PartResult) -> str:
     is_known = lab.name in lab_names()
     page = load_definition(lab.name).part(part.code).page if is_known else part.promises[0].page
     return page.partition("#")[0]
-
-
-def _warnings(texts: Sequence[str], width: int) -> list[Text]:
-    lines = []
-    for text in texts:
-        lines += wrapped(text, width, "          ", "  warning ")
-    return [styled(line, "odd") for line in lines]
 
 
 def percent(times: int, runs: int) -> str:

@@ -182,7 +182,7 @@ class FailsTogether:
             f"Part {self.lab.name_of(self.part)} passes with our versions of the other parts, but fails with yours."
             " The bug is probably in one of those other parts. The lab is not done until you fix it."
         )
-        return [*(styled(line, "bad") for line in wrapped(text, width)), Text()]
+        return [styled(line, "bad") for line in wrapped(text, width)]
 
 
 class Substitutes:
@@ -197,4 +197,4 @@ class Substitutes:
             return []
         files = ", ".join(f"{module}.py" for module in modules)
         text = f"We used our versions of these files, because their parts are not complete: {files}"
-        return [Text(), *(styled(line, "dim") for line in wrapped(text, width, "  "))]
+        return [styled(line, "dim") for line in wrapped(text, width, "  ")]

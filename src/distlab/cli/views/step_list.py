@@ -9,6 +9,7 @@ from pathlib import Path
 from rich.text import Text
 
 from distlab.cli.terminal.screen import joined, styled, wrapped
+from distlab.cli.views.commands import command_lines
 from distlab.course.pages.states import WORDS
 from distlab.course.publish.lab_readme import named_functions
 from distlab.grade.lab import Lab, Part
@@ -20,38 +21,48 @@ from distlab.grader.reports.result import Break, LabResult, PartResult, State, S
 from distlab.trace.labels import cut
 
 _INDENT = " " * 12
+_MOST_PASSED = 10
 _STORY_LINES = 4
 _STORY_WIDTH = 120
 
 
 class StepList:
-    """View of the steps. Among other parts, the steps that are still ahead are left out."""
+    """View of the steps up to the next task. A failure needs the screen, so it is preceded by only one success."""
 
-    def __init__(self, lab: LabResult, part: PartResult) -> None:
-        self.lab = lab
-        self.part = part
+    def __init__(self, lab: LabResult, part: PartResult, *, is_whole: bool = False) -> None:
+        self.lab, self.part, self.is_whole = lab, part, is_whole
 
     def render(self, width: int) -> list[Text]:
-        current = self.part.current_step
+        current, steps = self.part.current_step, self.part.steps or ()
         if current is None:
             text = "All steps pass. The promises are tested in many more runs."
             return [styled(line, "good") for line in wrapped(text, width, "  ")]
+        failed = [step for step in steps if step.has_failed]
+        passed = [step for step in steps if step.state in ACCEPTED]
+        if failed:
+            passed = [step for step in passed if step.number < failed[0].number][-1:]
+        shown = {step.number for step in (current, *failed, *passed[-_MOST_PASSED:])}
         lines = []
-        for step in self.part.steps or ():
+        for step in steps:
             is_open = step is current or step.has_failed
-            if is_open or step.state in ACCEPTED or len(self.lab.parts) == 1:
+            if step.number in shown or self.is_whole:
                 lines += row(step, width, is_open)
             for text in advice(self.lab.name, self.part.code, step) if is_open else ():
                 lines += map(styled, wrapped(text, width, f"{_INDENT}  ", _INDENT))
-        if not current.has_failed:  # otherwise its report ends with these
-            command = f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}"
-            lines.append(joined("  read     ", (f"docs/{current.page}", "link")))
-            lines.append(joined("  hint     ", (adapt_commands(command), "link")))
+        if not failed:  # otherwise its report ends with these
+            hint = f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}"
+            lines += command_lines([("hint", hint), ("read", f"docs/{current.page}")], width)
         return lines
 
 
+def word_of(step: StepResult, is_open: bool) -> tuple[str, str]:
+    """Return a step's label and its style. Written code is not "to do": its check waits for the open step."""
+    is_waiting = step.state is State.NOT_STARTED and not (is_open or step.unwritten)
+    return ("later", "dim") if is_waiting else WORDS[step.state]
+
+
 def row(step: StepResult, width: int, is_open: bool = False) -> list[Text]:
-    word, style = WORDS[step.state]
+    word, style = word_of(step, is_open)
     title, *more = wrapped(step.title, width - len(_INDENT))
     emphasis = "head" if is_open else "dim" * (style == "dim")
     first = joined((f"  {word:<7}", style), (f"{step.number:>2} {title}", emphasis))
@@ -59,13 +70,20 @@ def row(step: StepResult, width: int, is_open: bool = False) -> list[Text]:
 
 
 def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
-    """Yield the paragraphs below a step that does not pass."""
+    """Yield the paragraphs below a step that does not pass. A failure has its own report."""
     lab = load_definition(lab_name)
     part = lab.part(code)
+    if not step.has_failed:
+        yield from _task(lab, part, step)
+    replacement = part.steps[step.number - 1].replaced_by
+    if replacement and step.state is not State.STUCK:
+        number = [one.section for one in part.steps].index(replacement) + 1
+        yield f"If your design differs, go on: step {number} replaces this check."
+
+
+def _task(lab: Lab, part: Part, step: StepResult) -> Iterator[str]:
     broken = step.failure.broken if step.failure else None
-    if broken and step.has_failed:
-        yield broken.reason
-    for file, stubs in groupby(() if step.has_failed else step.unwritten, lambda stub: stub.file):
+    for file, stubs in groupby(step.unwritten, lambda stub: stub.file):
         first, *others = stubs
         place = f"{', '.join(one.function for one in (first, *others))} in {file}:{first.line}"
         yield (
@@ -75,13 +93,11 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
         )
     earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
     if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
-        yield f"If you have not done this step yet, extend {named_functions(extended).replace('`', '')}."
-    if broken and not step.has_failed and not step.unwritten:
+        yield f"Extend {named_functions(extended).replace('`', '')}"
+    if not step.unwritten and not broken:
+        yield adapt_commands("To see what its check finds now, add DETAILS=1")
+    if broken and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)
-    replacement = part.steps[step.number - 1].replaced_by
-    if replacement and step.state is not State.STUCK:
-        number = [one.section for one in part.steps].index(replacement) + 1
-        yield f"This checks the skeleton's design. If yours differs, go on: step {number} replaces it."
 
 
 def _about_another_stub(lab: Lab, part: Part, broken: Break) -> Iterator[str]:

@@ -1,113 +1,135 @@
-"""Prints a failure's story: the step-by-step account of the failing run."""
+"""Prints a failure's story: the step-by-step account of the failing run.
+
+A short report has room for half of a typical story. Nobody knows which step went wrong, so it shortens the steps before
+it leaves any out.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Collection, Container, Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 
-from msgspec.structs import replace
 from rich.text import Text
 
-from distlab.cli.terminal.screen import styled, wrapped
-from distlab.grade.project.commands import adapt_commands
+from distlab.cli.terminal.screen import clipped, joined, styled, wrapped
 from distlab.trace.abbreviation import without_known_names, without_repeats
-from distlab.trace.phrases import counted
+from distlab.trace.labels import cut
 from distlab.trace.story import Row, Story
 
-SCREEN = 50
-"""The number of lines within which a story must fit."""
-LONG_STEP, LONG_ENDING = 8, 20
-"""In a story that does not fit, the lines that one step may take, and those for everything after the steps."""
+SHORT_STEP, MARKED_STEP, LONG_STEP = 2, 4, 8
+"""The lines that a shortened story gives to every step, to the marked one, and to any step if there is room."""
+WAITING_LINES = 2
+"""The lines for each sentence about a node that waits."""
+MOST_WAITING = 2
 
 
-def story_lines(story: Story, width: int, *, is_whole: bool = False) -> Iterator[Text]:
-    """Yield the steps, the nodes that are still waiting, and the table of node states, each followed by an empty
-    line.
-
-    Unless ``is_whole`` is set, a story that exceeds a screen is abbreviated, and loses its least relevant steps. The
-    others keep their numbers.
-    """
-    times = story.times()
-    across = max(map(len, ["ms", *times]))
-    labels = [f"{number:>4}  {time:>{across}}" for number, time in enumerate(times, 1)]
-    steps = [
-        line for pair in zip(story.rows, labels, strict=True) for line in _step_lines(*pair, width)
-    ]
-    steps += _note(story.footnote(), width)
-    ending = [*_ending(story, width)]
-    room = SCREEN - 2  # for the heading and the empty line
-    if not is_whole and len(steps) + len(ending) > room:
-        ending = [*_clipped(ending[:-1], max(LONG_ENDING, room - len(steps) - 3)), *ending[-1:]]
-        steps = _most_relevant(story, labels, width, room - len(ending))
-    if story.rows:
-        yield styled(f"  step  {'ms':>{across}}  event, and the state that it changed", "dim")
-    yield from (*steps, Text(), *ending)
-
-
-def _most_relevant(story: Story, labels: Sequence[str], width: int, room: int) -> list[Text]:
-    """Return the marked step, and as many others as fit into ``room`` lines."""
-    rows = story.rows
-    shown = {place for place, row in enumerate(rows) if row.is_decisive}
-    for place in sorted(range(len(rows)), key=lambda place: (rows[place].rank, -place))[:SCREEN]:
-        if len(_abbreviated(story, {*shown, place}, labels, width)) <= room:
-            shown.add(place)
-    return _abbreviated(story, shown, labels, width)
-
-
-def _abbreviated(
-    story: Story, shown: Collection[int], labels: Sequence[str], width: int
+def story_lines(
+    story: Story, width: int, room: int | None = None, title: str = "", cause: int = 0
 ) -> list[Text]:
-    events = {story.rows[place].event for place in shown}
-    known: dict[str, list[str]] = {}
-    lines = []
-    for place in sorted(shown):
-        row = story.rows[place]
-        caption = row.caption if row.sent_in in events else row.full_caption or row.caption
-        text = without_repeats(f"{caption}\0{'; '.join(row.changes)}")
-        caption, _, changes = without_known_names(text, known).partition("\0")
-        row = replace(row, caption=caption, changes=(changes,) if changes else ())
-        whole = [*_step_lines(row, labels[place], width)]
-        length = len([*_step_lines(replace(row, changes=()), labels[place], width)])
-        # A long caption must leave room for the changes.
-        head = _clipped(whole[:length], max(LONG_STEP // 2, LONG_STEP - len(whole[length:])))
-        lines += [*head, *_clipped(whole[length:], LONG_STEP - len(head))]
-    return [*lines, *_note(_left_out(story, shown), width)]
+    """Return the steps, the nodes that are still waiting, and the table of node states.
+
+    If these exceed ``room`` lines, the table goes first, then the ends of long steps, and then the least relevant
+    steps. The others keep their numbers. The step with the event ``cause`` is treated like the marked one.
+    """
+    steps = _Steps(story, width, title)
+    whole = [*steps.whole(), *_note(story.footnote(), width), *_waiting(story.waiting, width)]
+    state = [styled(story.state_title), *state_lines(story.state, width)] if story.state else []
+    if room is None or len(whole) + len(state) <= room:
+        return [*whole, *state]
+    if len(whole) <= room:
+        return whole
+    waiting = _waiting(story.waiting[: min(MOST_WAITING, room // 8)], width, WAITING_LINES)
+    return [*steps.most_relevant(room - len(waiting), cause), *waiting]
 
 
-def _step_lines(row: Row, label: str, width: int) -> Iterator[Text]:
-    left = f"{'>' if row.is_decisive else ' '} {label}  "
-    indent = " " * len(left)
-    style = "decisive" if row.is_decisive else "fault" if row.is_fault else ""
-    yield from (styled(line, style) for line in wrapped(row.caption, width, indent, left))
-    for changes in _packed(row.changes, width - len(indent) - 2):
-        for line in wrapped(changes, width, f"{indent}    ", f"{indent}  "):
-            yield styled(line, "dim")
+class _Steps:
+    def __init__(self, story: Story, width: int, title: str) -> None:
+        self._rows, self._width, self._title = story.rows, width, title
+        times = story.times()
+        numbers, across = max(2, len(str(len(times)))), max(map(len, ["ms", *times]))
+        self._labels = [f"{n:>{numbers}}  {time:>{across}}" for n, time in enumerate(times, 1)]
+        self._columns = f"  {'#':>{numbers}}  {'ms':>{across}}  "
 
+    def _heading(self, shown: int) -> list[Text]:
+        some = f" ({shown} of {len(self._rows)} steps)" * (shown < len(self._rows))
+        lines = wrapped(self._title + some, self._width, " " * len(self._columns), self._columns)
+        return [styled(line, "head") for line in lines]
 
-def _ending(story: Story, width: int) -> Iterator[Text]:
-    if story.waiting:
-        yield styled("At the end of the run:")
-        for sentence in story.waiting:
-            yield from map(styled, wrapped(sentence, width, "    ", "  - "))
-        yield Text()
-    if story.state:
-        yield styled(story.state_title)
-        yield from state_lines(story.state, width)
-        yield Text()
-
-
-def _clipped(lines: list[Text], most: int) -> list[Text]:
-    if len(lines) <= most:
+    def whole(self) -> list[Text]:
+        lines = self._heading(len(self._rows)) if self._rows else []
+        for place, row in enumerate(self._rows):
+            lines += self._step(place, row.caption, row.changes)
         return lines
-    return [*lines[: most - 1], styled(f"        ({len(lines) - most + 1} more lines)", "dim")]
+
+    def most_relevant(self, room: int, cause: int) -> list[Text]:
+        """Return the marked steps, and as many others as fit. Then spend the remaining lines on them."""
+        rows = self._rows
+        marked = {place for place, row in enumerate(rows) if row.is_decisive or row.event == cause}
+        by_relevance = sorted(
+            range(len(rows)), key=lambda place: (place not in marked, rows[place].rank, -place)
+        )[:room]
+        shares: dict[int, int] = {}
+        for place in by_relevance:
+            share = min(MARKED_STEP, max(room // 3, SHORT_STEP)) if place in marked else SHORT_STEP
+            if len(self._shortened(shares | {place: share})) <= room:
+                shares[place] = share
+        for lines in range(SHORT_STEP + 1, LONG_STEP + 1):
+            for place in (each for each in by_relevance if shares.get(each) == lines - 1):
+                if len(self._shortened(shares | {place: lines})) <= room:
+                    shares[place] = lines
+        return self._shortened(shares) if shares else []
+
+    def _shortened(self, shares: Mapping[int, int]) -> list[Text]:
+        """Return the steps in these places, each with at most its share of lines."""
+        events = {self._rows[place].event for place in shares}
+        known: dict[str, list[str]] = {}
+        lines = self._heading(len(shares))
+        for place in sorted(shares):
+            row = self._rows[place]
+            caption = row.caption if row.sent_in in events else row.full_caption or row.caption
+            text = without_repeats(f"{caption}\0{'; '.join(row.changes)}")
+            caption, _, changes = without_known_names(text, known).partition("\0")
+            lines += self._within(place, caption, changes, shares[place])
+        return lines
+
+    def _step(self, place: int, caption: str, changes: Sequence[str]) -> list[Text]:
+        left, width = self._left(place), self._width
+        indent = " " * len(left)
+        style = _style(self._rows[place])
+        lines = [styled(line, style) for line in wrapped(caption, width, indent, left)]
+        for some in _packed(changes, width - len(indent) - 2):
+            changed = wrapped(some, width, f"{indent}    ", f"{indent}  ")
+            lines += (styled(line, "dim") for line in changed)
+        return lines
+
+    def _within(self, place: int, caption: str, changes: str, share: int) -> list[Text]:
+        """Return a step in ``share`` lines. If necessary, its changes continue the caption, after a bar."""
+        lines = self._step(place, caption, [changes] if changes else [])
+        if len(lines) <= share:
+            return lines
+        left, style = self._left(place), _style(self._rows[place])
+        characters = (self._width - len(left)) * share
+        if changes:  # a long caption must leave them some room
+            caption = cut(caption, max(characters * 3 // 5, characters - len(changes) - 15))
+            caption += f" \0 {changes}"
+        lines = []
+        for line in clipped(caption, self._width, share, " " * len(left), left):
+            before, bar, after = line.partition("\0")
+            lines.append(joined((before, style), (f"{bar and '|'}{after}", "dim")))
+            style = "dim" if bar else style
+        return lines
+
+    def _left(self, place: int) -> str:
+        return f"{'>' if self._rows[place].is_decisive else ' '} {self._labels[place]}  "
 
 
-def _left_out(story: Story, shown: Container[int]) -> str:
-    rows = [row for place, row in enumerate(story.rows) if place not in shown]
-    faults = sum(row.is_fault for row in rows)
-    text = f"Left out: {counted(len(rows), 'step')}" if rows else "Shortened"
-    if faults:
-        text += f", including {faults} with faults"
-    return f"{text}; {adapt_commands('make replay')} shows all. {story.footnote()}".rstrip()
+def _style(row: Row) -> str:
+    return "decisive" if row.is_decisive else "fault" if row.is_fault else ""
+
+
+def _waiting(sentences: Sequence[str], width: int, most: int | None = None) -> list[Text]:
+    lines = (clipped(sentence, width, most, "    ", "  - ") for sentence in sentences)
+    listed = [styled(line) for sentence in lines for line in sentence]
+    return [styled("At the end of the run:"), *listed] if listed else []
 
 
 def _note(text: str, width: int) -> list[Text]:

@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from distlab.cli.terminal.screen import wrapped
-
 CONTEXT = 20
 """The characters that are shown before the first difference of two long values, and after the last."""
-VALUE_LINES = 8
-"""The maximum number of lines for an expected or actual value."""
 
 
 def from_the_difference(expected: str, got: str, width: int) -> tuple[str, str]:
@@ -25,10 +21,3 @@ def _common_length(one: str, other: str) -> int:
     """Return the length of the longest common prefix."""
     differences = (place for place, (a, b) in enumerate(zip(one, other, strict=False)) if a != b)
     return next(differences, min(len(one), len(other)))
-
-
-def value_lines(name: str, value: str, width: int) -> list[str]:
-    lines = wrapped(value, width, " " * 10, name)
-    if len(lines) <= VALUE_LINES:
-        return lines
-    return [*lines[: VALUE_LINES - 1], f"{'':10}({len(lines) - VALUE_LINES + 1} more lines)"]

@@ -21,17 +21,18 @@ def placeholders(source: str | bytes, file: Path, part: str = "") -> dict[str, a
     except (SyntaxError, ValueError, RecursionError, MemoryError) as error:
         raise SyntaxError(f"{file.name} is not valid Python: {error}") from None
     found: dict[str, ast.Raise] = {}
-    for name, function in _functions(module, file.stem):
+    for name, function in functions_in(module, file.stem):
         for statement in filter(_is_placeholder, ast.walk(function)):
             if not part or part_in(message_of(statement)) in ("", part):
                 found.setdefault(name, statement)
     return found
 
 
-def _functions(scope: ast.Module | ast.ClassDef, prefix: str) -> Iterator[tuple[str, ast.AST]]:
+def functions_in(scope: ast.Module | ast.ClassDef, prefix: str) -> Iterator[tuple[str, ast.AST]]:
+    """Yield the functions and methods with their full names."""
     for node in scope.body:
         if isinstance(node, ast.ClassDef):
-            yield from _functions(node, f"{prefix}.{node.name}")
+            yield from functions_in(node, f"{prefix}.{node.name}")
         elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
             yield f"{prefix}.{node.name}", node
 

@@ -28,8 +28,8 @@ class Explanations:
         self._isolation = isolation
         self._cache = cache
 
-    def explain(self, lab: str, part: str, promise: str, broken: Break) -> None:
-        """Explain a deferred failure. If the child dies, the failure stays as it was found, and says so."""
+    def explain(self, lab: str, part: str, promise: str, broken: Break) -> Break:
+        """Return a deferred failure with its explanation. If the child dies, it stays as it was found, and says so."""
         report = self.report
         ask = Explain(
             lab, part, promise, broken, report.solution, report.prior, report.seed, self._isolation
@@ -38,7 +38,7 @@ class Explanations:
         shown = (
             answer.broken if isinstance(answer, Explained) else broken.after_death_of_explainer()
         )
-        change = partial(_with_break, broken, shown)
+        change = partial(with_break, broken, shown)
         labs = (
             replace(each, parts=tuple(change(p) if p.code == part else p for p in each.parts))
             if each.name == lab
@@ -48,9 +48,10 @@ class Explanations:
         self.report = replace(report, labs=tuple(labs))
         if self._cache is not None and isinstance(answer, Explained):
             self._cache.amend(lab, part, change)
+        return shown
 
 
-def _with_break(old: Break, new: Break, part: PartResult) -> PartResult:
+def with_break(old: Break, new: Break, part: PartResult) -> PartResult:
     """Replace a failure in every promise that has it. One crash can fail several promises."""
     promises = (replace(p, broken=new) if p.broken == old else p for p in part.promises)
     steps = []

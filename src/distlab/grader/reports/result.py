@@ -288,10 +288,9 @@ class PartResult(Struct, frozen=True):
     @property
     def shows_only_steps(self) -> bool:
         """Whether the program is so incomplete that its broken promises say little."""
-        has_stubs = bool(self.unstarted)
         current = self.current_step
         return current is not None and (
-            has_stubs or bool(current.unwritten and not current.has_failed) or not self.promises
+            bool(self.unstarted) or not current.has_failed or not self.promises
         )
 
     @property
