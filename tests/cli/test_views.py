@@ -14,7 +14,7 @@ from distlab.cli.student.stepper import StepView
 from distlab.cli.terminal.screen import Screen, View
 from distlab.cli.views.explained import explained
 from distlab.cli.views.failure import TALLEST, Evidence, FailureScreen, as_asked
-from distlab.cli.views.lab_page import LabPage
+from distlab.cli.views.lab_page import LabPage, PartPage
 from distlab.cli.views.overview import NextStep, Overview
 from distlab.cli.views.progress_page import progress_page
 from distlab.grade.lab import Promise
@@ -100,7 +100,7 @@ def test_our_own_solutions_and_labs_of_one_part_need_not_be_graded_together() ->
 
 
 def test_the_lab_page_has_a_word_for_every_state() -> None:
-    page = text(LabPage(s.LAB3))
+    page = text(LabPage(s.LAB3, is_whole=True))
     for word in ("ok       6/6", "FAIL     0/8", "unknown  0/4", "STUCK", "VARIES", "to do"):
         assert word in page
     assert "never happened: a majority was cut off" in page
@@ -109,30 +109,58 @@ def test_the_lab_page_has_a_word_for_every_state() -> None:
     assert "Begin in labs/lab3_register/register.py:20" in page
 
 
-def test_a_failure_report_has_its_sections_in_order() -> None:
+def test_the_short_page_of_a_lab_has_one_line_for_each_part_that_is_begun() -> None:
+    lines = [" ".join(line.split()) for line in text(LabPage(s.LAB3)).splitlines()]
+    assert lines[1:] == [
+        "FAIL 3A One writer 6/18 points",
+        "STUCK 3B Many writers 0/10 points",
+        "to do 3C",
+    ]
+
+
+def test_the_promises_that_hold_take_one_line_together() -> None:
+    lines = text(PartPage(s.LAB3, s.part("A", "Log", *[s.PASSED] * 9, s.FAILED))).splitlines()
+    assert [line.split()[:3] for line in lines[1:]] == [["ok", "9", "promises"], ["FAIL", "RG-S2"]]
+
+
+def test_a_failure_report_ends_with_its_conclusion() -> None:
     shown = text(failure(s.FAILED))
     order = [
-        "BROKEN RG-S2",
-        "labs/lab3_register/register.py",
-        "Promise:  once a Put has returned",
-        "Broken:   Get(key='x') answered 0",
         "2 operations and 1 fault",
         "dropped (fault 1)",
         ">  7",
-        "41 |         if self.waiting:",
-        "42 |             self.finish(self.waiting, Ok(answer.value))",
-        "^^^^",
+        "BROKEN RG-S2",
+        "Promise:  once a Put has returned",
+        "Broken:   Get(key='x') answered 0",
         "Expected: 1",
         "Got:      0",
-        "run 37 (seed 1), minimized from 9 operations and 7 faults",
+        f"Handler:  {s.FILE}:42, in on_val",
         "make replay ID=3f2a",
-        "make show ID=3f2a",
         "make hint LAB=3",
-        "1 of 3 shown",
         "docs/labs/lab3.md#quorums",
     ]
     places = [shown.index(piece) for piece in order]
     assert places == sorted(places)
+
+
+def test_the_whole_report_adds_how_the_failure_was_found() -> None:
+    view = FailureScreen(s.REPORT, s.LAB3, s.LAB3.parts[0], s.FAILED, EVIDENCE, is_whole=True)
+    assert "run 37 (seed 1), minimized from 9 operations and 7 faults" in text(view)
+    assert "make show ID=3f2a" in text(view)
+
+
+def test_the_conclusion_stays_in_view_however_long_its_statements_are() -> None:
+    promise = failed_with(expected="a " * 900, got="b " * 900, steps=("step " * 90,) * 9)
+    long = msgspec.structs.replace(promise.broken, reason="word " * 900, decisive=(s.LINE,))
+    lines = text(failure(msgspec.structs.replace(promise, broken=long))).splitlines()
+    assert len(lines) <= TALLEST
+    assert all(each in "\n".join(lines[-22:]) for each in ("BROKEN", "on_val", "make hint"))
+
+
+@pytest.mark.parametrize("promise", [s.FAILED, s.CRASHED, s.HANGS, s.DIFFERS])
+def test_a_report_with_a_fixed_height_keeps_it(promise: PromiseResult) -> None:
+    view = FailureScreen(s.REPORT, s.LAB3, s.LAB3.parts[0], promise, EVIDENCE, above=4, rows=21)
+    assert len(view.render(80)) <= 17
 
 
 def test_a_liveness_failure_shows_each_nodes_last_action_and_its_part() -> None:
@@ -147,32 +175,14 @@ def test_a_liveness_failure_shows_each_nodes_last_action_and_its_part() -> None:
     assert "Your code" not in shown
 
 
-def test_a_run_of_several_modules_is_filed_under_its_part() -> None:
-    """The step that violates a promise may be correct itself, and act on bad state from another module."""
-    part = s.part("C", "Quorums", s.FAILED, runs=1)
-    part = msgspec.structs.replace(part, modules=(s.FILE, "labs/lab3_register/quorum.py"))
-    shown = text(FailureScreen(s.REPORT, s.LAB3, part, s.FAILED, EVIDENCE))
-    assert shown.splitlines()[0].endswith("3C Quorums")
-    assert f"{s.FILE}:42" in shown
-
-
-def test_a_unit_test_is_filed_under_the_module_that_it_is_about() -> None:
-    assert s.FAILED.broken is not None
-    unit_test = msgspec.structs.replace(
-        s.FAILED.broken, found="exam: x", decisive=(), module="labs/lab3_register/quorum.py"
-    )
-    shown = text(failure(msgspec.structs.replace(s.FAILED, broken=unit_test), Evidence()))
-    assert shown.splitlines()[0].endswith("labs/lab3_register/quorum.py")
-
-
 def failed_with(**fields) -> PromiseResult:
     found = Break("A record is gone.", "unit test: x", **{"expected": "1", "got": "0", **fields})
     return msgspec.structs.replace(s.FAILED, broken=found)
 
 
-def test_the_steps_of_a_unit_test_are_a_numbered_list_below_expected_and_got() -> None:
+def test_the_steps_of_a_unit_test_are_a_numbered_list() -> None:
     promise = failed_with(steps=("produce <a>", "the power fails"))
-    assert "Got:      0\n\nPreceding steps:\n  1. produce <a>\n  2. the power fails\n" in text(
+    assert "Preceding steps:\n  1. produce <a>\n  2. the power fails\n" in text(
         failure(promise, Evidence())
     )
     assert "got: 0\npreceding steps:\n  1. produce <a>\n  2. the power fails\n" in in_words(promise)
@@ -208,15 +218,6 @@ def test_the_hint_command_names_the_part_for_part_specific_hints() -> None:
     assert "make hint LAB=3 PART=a PROMISE=RG-S2" in shown
 
 
-def test_carets_are_aligned_below_the_code() -> None:
-    lines = text(failure(s.FAILED)).splitlines()
-    code = next(i for i, line in enumerate(lines) if "42 |" in line)
-    start = lines[code].index("self.finish")
-    assert lines[code + 1] == " " * 5 + "|" + " " * (start - 6) + "^" * len(
-        "self.finish(self.waiting, Ok(answer.value))"
-    )
-
-
 @pytest.mark.parametrize("promise", s.EVERY_STATE)
 @pytest.mark.parametrize("width", [60, 80, 120])
 def test_every_outcome_fits_a_screen_even_with_many_faults(
@@ -235,8 +236,7 @@ def test_a_crash_names_the_students_frames_and_what_was_handled() -> None:
     assert "Crashed:  KeyError: 'w1'" in shown
     assert "On:       master, handling Done(task=3, attempt=1)" in shown
     assert "labs/lab1_mapreduce/master.py:88, in on_done" in shown
-    assert "31 | del self.held_by[worker]" in shown
-    assert "costs MR-S4, MR-S5" in shown
+    assert "tasks.py:31, in close\n            del self.held_by[worker]" in shown
 
 
 def test_a_node_unit_test_shows_received_and_sent_messages() -> None:
@@ -261,7 +261,7 @@ def test_a_crash_is_filed_under_no_promise_unless_a_unit_test_of_it_crashed() ->
 
 def test_a_hang_a_varying_run_and_an_unknown_look_different() -> None:
     assert "STUCK in on_tick" in text(failure(s.HANGS))
-    assert "60 | while not self.quorum():" in text(failure(s.HANGS))
+    assert "while not self.quorum():" in text(failure(s.HANGS))
     assert "NOT DETERMINISTIC ─" in text(failure(s.DIFFERS))
     assert "iteration over a set, calls of hash()" in " ".join(text(failure(s.DIFFERS)).split())
     unknown = text(failure(s.UNKNOWN))

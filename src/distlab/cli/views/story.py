@@ -20,6 +20,8 @@ SHORT_STEP, MARKED_STEP, LONG_STEP = 2, 4, 8
 WAITING_LINES = 2
 """The lines for each sentence about a node that waits."""
 MOST_WAITING = 2
+_BAR = "\0\0"
+"""Stands for a bar and a space while a step is wrapped, so that no line ends between them."""
 
 
 def story_lines(
@@ -110,11 +112,11 @@ class _Steps:
         characters = (self._width - len(left)) * share
         if changes:  # a long caption must leave them some room
             caption = cut(caption, max(characters * 3 // 5, characters - len(changes) - 15))
-            caption += f" \0 {changes}"
+            caption += f" {_BAR}{changes}"
         lines = []
         for line in clipped(caption, self._width, share, " " * len(left), left):
-            before, bar, after = line.partition("\0")
-            lines.append(joined((before, style), (f"{bar and '|'}{after}", "dim")))
+            before, bar, after = line.partition(_BAR)
+            lines.append(joined((before, style), (f"{bar and '| '}{after}", "dim")))
             style = "dim" if bar else style
         return lines
 
