@@ -25,7 +25,7 @@ import shutil
 import sys
 import tempfile
 from collections import Counter
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from random import Random
 from typing import NamedTuple
@@ -52,8 +52,10 @@ from distlab.grader.failures.cause.coverage import definitions
 from distlab.grader.failures.cause.locator import Locator
 from distlab.grader.failures.counterexample import load
 from distlab.grader.failures.explain import Explainer, Found
+from distlab.grader.failures.failure_location import decisive_line
 from distlab.grader.failures.known_bugs import likeness
-from distlab.grader.reports.result import Cause
+from distlab.grader.failures.recording import record
+from distlab.grader.reports.diagnosis import Place, places_of
 from distlab.grader.sandbox.copies import in_copy
 
 EVENTS = 100_000
@@ -82,18 +84,18 @@ class Bug(NamedTuple):
     change: str
     source: str
 
-    def is_named(self, cause: Cause | None, among: int = 3) -> bool:
+    def is_named(self, places: Sequence[Place], among: int = 3) -> bool:
         wanted = (self.file.name, self.function.rpartition(".")[2])
-        places = cause.places[:among] if cause else ()
-        return wanted in [(Path(place.file).name, place.function) for place in places]
+        frames = (place.frame for place in places[:among])
+        return wanted in [(Path(frame.file).name, frame.function) for frame in frames]
 
 
 class Outcome(NamedTuple):
     promise: str
     test: Scenario | str
     """The minimized scenario, or the name of the unit test."""
-    with_reference: Cause | None
-    without_reference: Cause | None
+    with_reference: list[Place]
+    without_reference: list[Place]
     seconds: float
     """The CPU time of minimizing the failure, locating and describing it, and comparing it with known bugs."""
 
@@ -205,9 +207,14 @@ def evaluate(bug: Bug) -> Outcome | None:
     seconds = cpu_seconds() - began
     promise, test = found.unit_test or (found.promise, load(shown.counterexample).scenario)
     assert promise is not None
-    blind = Locator(part, solution, uses_reference=False).cause(promise, test, shown.decisive)
+    blind, recording = found.shown, None
+    if isinstance(test, Scenario):
+        recording = record(part, solution, test)
+        line = decisive_line(recording.performance, judge(promise, recording.performance), solution)
+        blind = replace(shown, decisive=line, cause=None)
+    blind = Locator(part, solution, uses_reference=False).located(blind, promise, test, recording)
     name = test.name if isinstance(test, UnitTest) else test
-    return Outcome(promise.code, name, shown.cause, blind, seconds)
+    return Outcome(promise.code, name, places_of(shown), places_of(blind), seconds)
 
 
 def passes(bug: Bug, outcome: Outcome) -> bool:
@@ -247,12 +254,13 @@ def measure(directory: Path, count: int, seed: int) -> None:
             f"{bug.file.name} {bug.function}, {bug.change}: {outcome.promise}, {seconds[-1]:.1f} s"
         )
         for mode in ("with_reference", "without_reference"):
-            cause = getattr(outcome, mode)
-            basis = cause.basis if cause else "none"
-            tally[f"{mode}: named first"] += bug.is_named(cause, among=1)
-            tally[f"{mode}: named"] += bug.is_named(cause)
-            tally[f"{mode}: basis {basis}, {'right' if bug.is_named(cause) else 'wrong'}"] += 1
-            line += f"; {basis} {'right' if bug.is_named(cause) else 'WRONG'}"
+            places = getattr(outcome, mode)
+            label = places[0].label if places else "none"
+            is_named = bug.is_named(places)
+            tally[f"{mode}: named first"] += bug.is_named(places, among=1)
+            tally[f"{mode}: named"] += is_named
+            tally[f"{mode}: label {label}, {'right' if is_named else 'wrong'}"] += 1
+            line += f"; {label} {'right' if is_named else 'WRONG'}"
         print(line, flush=True)
         if len(seconds) == count:
             break

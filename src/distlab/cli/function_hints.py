@@ -6,14 +6,16 @@ from collections.abc import Sequence
 
 from distlab.cli.graded_files import have_changed
 from distlab.cli.program import NotReady, usage
-from distlab.cli.progress import hint_memory, last_report
+from distlab.cli.progress import hint_memory, last_report, shown_before
 from distlab.cli.state_folder import own_folder, write
 from distlab.cli.terminal.screen import Screen, styled, wrapped
-from distlab.course.pages.states import broken
+from distlab.course.pages.states import BROKEN, broken
 from distlab.course.teaching.steps import Stub, stubs_of, unwritten
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_number
+from distlab.grader.reports.diagnosis import places_of
+from distlab.grader.reports.result import Break
 
 
 def named_stub(stubs: Sequence[Stub], name: str) -> Stub:
@@ -55,6 +57,49 @@ def next_stub(lab: Lab, part: str) -> Stub | None:
     except SyntaxError as error:
         usage(f"{error}. Correct it, or add FUNCTION=name")
     return next(iter(stubs), None)
+
+
+def implicated_stub(lab: Lab, part: str, promise: str = "") -> Stub | None:
+    """Return the function that the report of a failure names, if it has hints that were not shown yet.
+
+    The failure is that of ``promise``, or else the one shown last, in a part whose code begins with ``part``.
+    """
+    failure = _stored_failure(lab, part, promise)
+    memory, stubs = hint_memory(), stubs_of(lab.name)
+    for place in places_of(failure) if failure else ():
+        frame = place.frame
+        named = [s for s in stubs if (s.file, s.function) == (frame.file, frame.function)]
+        named = [s for s in named if s.part == part] or named
+        # Methods of two classes may have the same name, which a frame does not tell apart.
+        if place.is_implicated and len(named) == 1:
+            (stub,) = named
+            return stub if memory.shown(stub.lab, stub.name) < len(stub.steps) else None
+    return None
+
+
+def _stored_failure(lab: Lab, part: str, promise: str) -> Break | None:
+    shown = shown_before()
+    failures = (
+        (result.broken, report is shown.failure)
+        for report in filter(None, (shown.failure, last_report(lab.name)))
+        if report.solution == "own"
+        for graded in report.labs
+        if graded.name == lab.name
+        for of in graded.parts
+        if of.code.startswith(part)
+        for result in (*of.step_failures, *of.promises)
+        if result.broken and result.state in BROKEN and promise in ("", result.code)
+    )
+    found = [
+        (
+            is_shown
+            or (bool(shown.counterexample) and each.counterexample == shown.counterexample),
+            each,
+        )
+        for each, is_shown in failures
+    ]
+    latest = (each for is_latest, each in found if is_latest)
+    return next(latest, found[0][1] if promise and found else None)
 
 
 def show_function_hint(stub: Stub, end: str = "that was the last one") -> None:

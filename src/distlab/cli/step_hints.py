@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
+from distlab.cli.function_hints import implicated_stub
 from distlab.cli.progress import current_result, has_passed, hint_memory, last_report
 from distlab.cli.terminal.screen import Screen
 from distlab.course.teaching.steps import Stub, hints_of_step, reached_by, stubs_of, unwritten
@@ -40,6 +41,8 @@ def hints_for(lab: Lab, part: Part, step: StepResult) -> Stub | None:
     failure = step.failure
     if failure and not step.unwritten and (reached := reached_by(failure, stubs)):
         return reached
+    if failure and step.has_failed and (named := implicated_stub(lab, part.code, failure.code)):
+        return named
     # The hints of a function that several steps write would anticipate the later ones.
     uses = Counter(name for each in part.steps for name in each.writes)
     general = hints_of_step(lab.name, part.code, declared.section)

@@ -102,7 +102,7 @@ class Narrator:
     def suspected_methods(self) -> Iterable[str]:
         """Return the names of the student's methods that must have acted differently, if the run shows them.
 
-        The report's list of possible causes then prefers these methods and their helpers. A name may include its class.
+        The search for the cause then tries these methods and their helpers first. A name may include its class.
         """
         return ()
 

@@ -211,8 +211,6 @@ class Bench(Solo):
     """The harness whose node ran a handler most recently."""
     turns: ClassVar[deque[Turn]] = deque(maxlen=TURNS)
     """The most recent handlers of all harnesses since ``latest`` was None."""
-    on_turn: ClassVar[Callable[[Bench, Turn], None] | None] = None
-    """Called after each handler, while a failure is being explained."""
     _repeats = ""
     """The text of the timer in the last line of ``story``, if its handler had no output."""
 
@@ -250,8 +248,6 @@ class Bench(Solo):
         lines = tuple(self.story[steps - 1 :])
         turn = Turn(self.address, lines, tuple(outputs), tuple(messages), is_timer)
         Bench.turns.append(turn)
-        if Bench.on_turn is not None:
-            Bench.on_turn(self, turn)
         return effects
 
     def reply(self, to: str, message: Message) -> Message | None:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import click
 
-from distlab.cli.function_hints import named_stub, next_stub, show_function_hint
+from distlab.cli.function_hints import implicated_stub, named_stub, next_stub, show_function_hint
 from distlab.cli.graded_files import have_changed
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.progress import (
@@ -52,6 +52,8 @@ def hint(assignment: str, lab: str, part: str, promise: str, function: str) -> i
         return PASSED
     if stub:
         show_function_hint(stub)
+    elif not promise and (named := implicated_stub(found, part)):
+        show_function_hint(named, end="the hints for the broken promise come next")
     else:
         _show_next_hint(found, part, promise)
     return PASSED

@@ -10,6 +10,7 @@ then says that the cause is unknown.
 
 from __future__ import annotations
 
+import dis
 import gc
 import inspect
 import os
@@ -93,8 +94,25 @@ class LastCall(NamedTuple):
 
     function: CodeType
     result: str
+    """It is empty if the call raised an exception."""
     account: tuple[str, ...]
     """Up to :data:`_LINES` lines, such as ``number = 0``, ``returned None`` and ``afterward, self.time = 5``."""
+
+    @property
+    def outcome(self) -> str:
+        return _outcome(self.result)
+
+
+def _outcome(result: str) -> str:
+    return f"returned {result}" if result else "raised an exception"
+
+
+_RAISED = object()
+
+
+def _is_unwinding(frame: FrameType) -> bool:
+    """Return whether an exception ends a function's frame. A profiler reports that as a return of None."""
+    return not dis.opname[frame.f_code.co_code[frame.f_lasti]].startswith("RETURN_")
 
 
 def last_returned(solution: Solution, again: Again) -> LastCall | None:
@@ -118,6 +136,8 @@ def last_returned(solution: Solution, again: Again) -> LastCall | None:
             return
         if code.co_flags & inspect.CO_GENERATOR:  # each yield is reported as a return
             value = iter(())
+        elif value is None and _is_unwinding(frame):
+            value = _RAISED
         elif isinstance(value, Iterator):
             value, deferred = iter(()), _generator_frames(value)
         last = code, value, dict(frame.f_locals)
@@ -134,7 +154,7 @@ def last_returned(solution: Solution, again: Again) -> LastCall | None:
     if last is None:
         return None
     function, result, known = last
-    words = _in_words(result)
+    words = "" if result is _RAISED else _in_words(result)
     return LastCall(function, words, tuple(islice(_account(function, known, words), _LINES)))
 
 
@@ -165,7 +185,7 @@ def _account(function: CodeType, known: dict[str, Any], result: str) -> Iterator
     state = getattr(known.get("self"), "__dict__", {})
     lines = [
         *(f"{name} = {_in_words(value)}" for name, value in told.items()),
-        f"returned {result}",
+        _outcome(result),
         *(f"afterward, self.{name} = {_in_words(value)}" for name, value in state.items()),
     ]
     return (line for line in lines if " at 0x" not in line and gettempdir() not in line)

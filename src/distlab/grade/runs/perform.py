@@ -323,10 +323,10 @@ def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Prob
     found = last_returned(solution, again)
     if found is None:
         return problem
-    function, answer = found.function, found.result
+    function = found.function
     text = (
         f"{problem.text.removesuffix('.')}. The last call into your code was {function.co_name}(), which "
-        f"returned {answer}."
+        f"{found.outcome}."
     )
     # A report presents a frame as the place of the error.
     frames = () if problem.kind == UNKNOWN_CAUSE else definition(function, solution)

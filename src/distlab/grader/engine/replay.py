@@ -107,7 +107,8 @@ def replay(
         cause, also = suppliers(part, solution, recording)
         if broken is not None and broken.problem is None and promise is not None:
             locator = Locator(part, solution, lambda: progress(0, neighbours))
-            cause = locator.cause(promise, saved.scenario, broken.decisive, recording)
+            broken = locator.located(broken, promise, saved.scenario, recording)
+            cause = broken.cause
             also = [cause.event] if cause else []
         recording = with_story(lab, watched, solution, recording, promise, also)
     trace = ""

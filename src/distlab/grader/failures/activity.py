@@ -39,6 +39,8 @@ class Activity(Struct):
     returned: list[CodeType] = []
     """The student's functions that returned to other code, in order."""
     raised_in_provided_code: bool = False
+    raised_at: list[Line] = []
+    """The lines of provided code in the traceback, below the student's last one."""
 
 
 class Activities:
@@ -115,10 +117,15 @@ class Activities:
         frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
         unwound = {frame.f_code for frame in frames}  # the profiler reports these as returns
         self._current.returned = [code for code in self._current.returned if code not in unwound]
-        for frame in frames:
+        for frame, line in traceback.walk_tb(error.__traceback__):
             if frame.f_globals.get("__name__", "").startswith(("labs.", "grading.")):
                 is_helper = frame.f_code.co_filename.startswith(self._folders)
                 self._current.raised_in_provided_code = not (is_helper or self._is_students(frame))
+                if self._current.raised_in_provided_code:
+                    code = frame.f_code
+                    self._current.raised_at.append((code.co_filename, line, code.co_name))
+                else:
+                    self._current.raised_at.clear()
 
     def _is_students(self, frame: FrameType) -> bool:
         return frame.f_globals.get("__name__") in self._modules

@@ -37,6 +37,7 @@ from distlab.grader.failures.minimise import BUDGET
 from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
+from distlab.grader.failures.sameness import is_same_violation
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.shrinking import Shrinking, Symptom
 from distlab.grader.failures.story import with_story
@@ -158,8 +159,7 @@ class Explainer:
 
     def _explained(self, found: Found, plain: Break) -> Break:
         if found.unit_test is not None:
-            cause = self._locator.cause(*found.unit_test, plain.decisive)
-            return msgspec.structs.replace(plain, cause=cause)
+            return self._locator.located(plain, *found.unit_test)
         if found.scenario is None or not _can_be_smaller(found):
             return plain
         if found.promise is None:
@@ -213,10 +213,14 @@ class Explainer:
 
     def _smaller_break(self, found: Found, promise: Promise, scenario: Scenario) -> Break:
         def same(performance: Performance) -> bool:
-            return performance.problem is None and judge(promise, performance).is_broken
+            if performance.problem is not None:
+                return False
+            verdict = judge(promise, performance)
+            return verdict.is_broken and is_same_violation(verdict.reason, original.reason)
 
         smallest, may_shrink = scenario, False
         if not found.is_smallest:
+            original = judge(promise, perform(self.part, self.solution, scenario))
             smallest, may_shrink = self._smallest(scenario, Symptom(same, promise))
         recording = record(self.part, self.solution, smallest)
         performance = recording.performance
@@ -226,33 +230,32 @@ class Explainer:
                 f"{promise.code}: the minimized scenario passes when everything is recorded"
             )
         saved = self.save(found, smallest, final.reason, performance.digest, may_shrink)
-        decisive = decisive_line(performance, final, self.solution)
-        has_time = self._seconds_left is None or self._seconds_left() > CAUSE_SECONDS
-        cause = self._locator.cause(promise, smallest, decisive, recording) if has_time else None
-        also = [cause.event] if cause else []
-        recording = with_story(self.lab, self.part, self.solution, recording, promise, also)
-        recording.save(saved.id, shown_by(performance, final))
         shown = msgspec.structs.replace(
             as_break(final, found.shown.found),
             counterexample=saved.id,
             size=found.shown.size or smallest.size(performance.operations),
             may_shrink=may_shrink,
             was="" if smallest == scenario else scenario.size(),
-            decisive=decisive,
-            cause=cause,
+            decisive=decisive_line(performance, final, self.solution),
             standing=standing(performance, final),
             printed=printed_in_run(performance),
         )
-        failure = performance.job_failure
+        failure, has_line = performance.job_failure, bool(shown.decisive)
+        has_time = self._seconds_left is None or self._seconds_left() > CAUSE_SECONDS
+        if has_time and failure is None:
+            shown = self._locator.located(shown, promise, smallest, recording)
+        also = [shown.cause.event] if shown.cause else []
+        recording = with_story(self.lab, self.part, self.solution, recording, promise, also)
+        recording.save(saved.id, shown_by(performance, final))
         if failure is None:
             assert performance.run is not None
-            if not shown.decisive and (stop := stopped_before(performance.run)):
+            if not has_line and (stop := stopped_before(performance.run)):
                 reason = f"{shown.reason.removesuffix('.')}. Before that, {stop}"
                 return msgspec.structs.replace(shown, reason=reason)
             return shown
         reason = f"{shown.reason.removesuffix('.')}. Before that, a job raised {failure.text}"
         return msgspec.structs.replace(
-            shown, reason=reason, decisive=failure.frames, standing=(), cause=None
+            shown, reason=reason, decisive=failure.frames, standing=(), is_traceback=True
         )
 
     def _smallest(

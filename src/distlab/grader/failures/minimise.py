@@ -9,8 +9,8 @@ The algorithm is delta debugging. It applies these greedy passes until none of t
 5. If many steps remain, start again and remove the earliest chunks first.
 6. Shorten and round times.
 
-A candidate is accepted only if it violates the *same* promise, or raises the same exception. A node is removed
-together with its faults, unless a call or another parameter refers to it. All passes are deterministic.
+A candidate is accepted only if it violates the same promise in the same way, or raises the same exception. A node is
+removed together with its faults, unless a call or another parameter refers to it. All passes are deterministic.
 """
 
 from __future__ import annotations

@@ -18,6 +18,7 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.large_steps import LargeSteps
 from distlab.grader.failures.minimise import Minimizer
+from distlab.grader.failures.sameness import kinds_of_faults
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.trace import NOTICED, Kind
 
@@ -59,7 +60,9 @@ class Shrinking:
         minimizer = Minimizer(self._original, self._fails, part.shapes, self._nodes, self._observe)
         size = len(self._nodes(self._original))
         others = (each.scenario for each in (part.schedules if self._symptom.promise else ()))
-        smaller = (other for other in others if 0 < len(self._nodes(other)) < size - 1)
+        kinds = kinds_of_faults(self._original)
+        alike = (other for other in others if kinds_of_faults(other) <= kinds)
+        smaller = (other for other in alike if 0 < len(self._nodes(other)) < size - 1)
         smallest = minimizer.run(
             lambda: is_spent(minimizer.tries, self._events), islice(smaller, OTHER_SCHEDULES)
         )

@@ -165,11 +165,11 @@ def _at(path: str, change: str) -> str:
     return f"at {path}{change[3:]}" if change.startswith("at ") else f"at {path}, {change}"
 
 
-def wrong_change(old: str, new: str, right: str) -> str:
-    """Describe a change, but only inside the item in which ``new`` differs from the ``right`` result.
+def narrowed(old: str, new: str, right: str) -> tuple[str, str, str, str]:
+    """Return the path of the only item in which ``new`` differs from the ``right`` result, and its three values.
 
-    >>> wrong_change("Log(end=3, marks=[0, 2])", "Log(end=1, marks=[])", "Log(end=1, marks=[0])")
-    'at .marks, [0, 2] -> []'
+    >>> narrowed("Log(end=3, marks=[0, 2])", "Log(end=1, marks=[])", "Log(end=1, marks=[0])")
+    ('.marks', '[0, 2]', '[]', '[0]')
     """
     path = ""
     while True:
@@ -179,8 +179,7 @@ def wrong_change(old: str, new: str, right: str) -> str:
             break
         old, new, right = (items[key].removeprefix(key) for items in (olds, news, rights))
         path += _path(key)
-    change = difference(old, new, ()) if old != new else f"remains {abridged(new, ())}"
-    return _at(path, change) if path and change else change
+    return path, old, new, right
 
 
 def abridged(text: str, disputed: Collection[str]) -> str:

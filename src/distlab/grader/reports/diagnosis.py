@@ -17,7 +17,7 @@ MOST_CALLERS = 2
 
 class Place(NamedTuple):
     label: str
-    """A word or two, such as ``Cause``."""
+    """A word of at most eight letters, such as ``Cause``."""
     frame: Frame
     evidence: str = ""
     """The sentences that say why the place is named."""
@@ -25,39 +25,81 @@ class Place(NamedTuple):
     """Whether the line itself matters, and not only its function."""
 
     @property
+    def is_implicated(self) -> bool:
+        """Whether an experiment or a traceback points to the place."""
+        return self.label in ("Where", "Cause", "Or")
+
+    @property
     def name(self) -> str:
         frame = self.frame
+        if not (frame.function or self.is_line):
+            return frame.file
         return f"{frame.file}:{frame.line}" + f", in {frame.function}" * bool(frame.function)
 
 
-def places_of(broken: Break, story: Story | None = None) -> list[Place]:
-    """Return the places in the student's code that the failure implicates, the most certain first."""
+def places_of(
+    broken: Break, story: Story | None = None, *, shows_ours: bool = False
+) -> list[Place]:
+    """Return the places in the student's code that the failure implicates, the most certain first.
+
+    With ``shows_ours``, the evidence may say what our solution does. That is only for a student who has that solution.
+    """
     frames = broken.problem.frames if broken.problem else ()
+    if broken.is_traceback:
+        frames = broken.decisive
     places = [Place("Where", frame, is_line=True) for frame in frames[-1:]]
-    places += [Place("From", frame) for frame in reversed(frames[-1 - MOST_CALLERS : -1])]
+    callers = reversed(frames[-1 - MOST_CALLERS : -1])
+    places += [Place("From", frame) for frame in callers]
     if broken.cause is not None:
-        places += _of_cause(broken, broken.cause, story)
+        places += _of_cause(broken, broken.cause, story, shows_ours)
     return places or _last_seen(broken)
 
 
-def _of_cause(broken: Break, cause: Cause, story: Story | None) -> list[Place]:
+def _of_cause(broken: Break, cause: Cause, story: Story | None, shows_ours: bool) -> list[Place]:
     is_unit_test = broken.source is Source.UNIT_TEST
     cured = "the test passes" if is_unit_test else "the run keeps every promise"
-    (first, note), *others = cause.noted()
+    (first, _), *others = cause.noted()
+    if not cause.is_tested:
+        others = []
     match cause.basis:
         case Basis.FUNCTION | Basis.FUNCTIONS:
             evidence = f"With our version of this function, {cured}."
-            for number, row in enumerate(story.rows if story else (), 1):
-                if row.event == cause.event:
-                    evidence += f" The two runs first differ at step {number}."
+            evidence = f"{evidence} {_deciding_call(cause, story, shows_ours)}".rstrip()
             return [Place("Cause", first, evidence), *(Place("Or", *each) for each in others)]
         case Basis.FILE:
-            evidence = f"With our version of this file, {cured}. {note}".rstrip()
-            return [Place("Suspect", first, evidence), *(Place("Or", *each) for each in others)]
+            evidence = f"With our version of this file, {cured}. No single function was found."
+            file = Place("File", Frame(first.file, 1, "", ""), evidence)
+            return [file, *(Place("Maybe", *each) for each in others)]
         case Basis.VALUE:
-            return [Place("Value", *each, is_line=True) for each in cause.noted()]
-        case _:
-            return [Place("Suspect", *each) for each in cause.noted()]
+            values = cause.noted() if cause.is_tested else ()
+            return [Place("Value", *each, is_line=True) for each in values]
+        case Basis.RUN:
+            return _with_facts(_last_seen(broken), cause)
+        case Basis.COVERAGE:
+            return []
+
+
+def _deciding_call(cause: Cause, story: Story | None, shows_ours: bool) -> str:
+    text = cause.contrast if shows_ours and cause.contrast else cause.call
+    if not text:
+        return ""
+    steps = [row.event for row in story.rows] if story and cause.event else []
+    when = f"step {steps.index(cause.event) + 1}" if cause.event in steps else cause.moment
+    return f"At {when}, {text}" if when else text[0].upper() + text[1:]
+
+
+def _with_facts(places: list[Place], cause: Cause) -> list[Place]:
+    for frame, note in cause.noted():
+        if not note:
+            continue
+        if places and (places[0].frame.file, places[0].frame.function) == (
+            frame.file,
+            frame.function,
+        ):
+            places[0] = places[0]._replace(evidence=f"{places[0].evidence} {note}")
+        else:
+            places.append(Place("Fact", frame, note))
+    return places
 
 
 def _last_seen(broken: Break) -> list[Place]:
@@ -65,6 +107,6 @@ def _last_seen(broken: Break) -> list[Place]:
         return []
     if broken.source is Source.UNIT_TEST:
         evidence = "The test called this function last. The mistake may be in an earlier call."
-        return [Place("Last call", broken.decisive[-1], evidence)]
+        return [Place("Called", broken.decisive[-1], evidence)]
     evidence = "This is the handler of the decisive step. The mistake may be in an earlier step."
     return [Place("Handler", broken.decisive[0], evidence)]

@@ -34,29 +34,37 @@ class Basis(StrEnum):
     FUNCTION = "function"
     """The failure disappears with the reference's version of this one function."""
     FUNCTIONS = "functions"
-    """The failure disappears with the reference's version of the first function, but the others are suspects too."""
+    """The same holds for the first function. Replacing the others works too, or they are helpers that ours bypasses."""
     FILE = "file"
-    """The failure disappears with the reference's version of the file. Its functions are ranked by coverage."""
+    """The failure disappears with the reference's version of the file, but with that of no single function."""
     COVERAGE = "coverage"
-    """The functions are ranked by their coverage in failing and passing tests."""
+    """Only older results have this. The functions are guesses from coverage."""
     RUN = "run"
-    """The functions took part in the steps of the failing run that matter most. The sandbox allows nothing more."""
+    """No experiment implicates a function. The notes state facts about the run; a place without one is an old guess."""
     VALUE = "value"
     """Provided code raised an exception, and these lines supplied values that it used."""
 
 
 class Cause(Struct, frozen=True):
-    """The functions in the student's files that most likely caused a failure."""
+    """The places in the student's files that the evidence links to a failure."""
 
     places: tuple[Frame, ...]
-    """One to three functions, most likely first, each with its most suspicious line."""
+    """One to three places, best supported first. For a whole file, the place has no function."""
     basis: Basis
     event: int = 0
-    """The first step at which the run differs from the run with the reference's function; 0 if that is unknown."""
+    """The step with the call that decides the failure, or 0. In results without ``call``, the step may be harmless."""
     notes: tuple[str, ...] = ()
-    """For each place: a sentence about what it did in the run, or "". Older results have no notes."""
+    """For each place: a sentence about why it is named, or "". Older results have no notes."""
     turn: tuple[str, ...] = ()
-    """For a unit test of nodes: the input, outputs and changes of the first step that differs in the same way."""
+    """Only older results have this: the first step of a unit test that differs, which may be harmless."""
+    moment: str = ""
+    """When the deciding call happened, as in ``12 ms on s1``, or "" in a unit test."""
+    call: str = ""
+    """What the student's function did in that call, as in ``for term=3, it returned 2.``"""
+    contrast: str = ""
+    """The same, compared with the reference's function. It reveals our solution, so feedback must not show it."""
+    is_tested: bool = False
+    """Whether functions that an experiment has cleared were left out. Older results may name them."""
 
     def noted(self) -> list[tuple[Frame, str]]:
         """Return each place with its note."""
@@ -106,6 +114,8 @@ class Break(Struct, frozen=True):
     """The steps of the explanation that failed in distlab's own code, each with its error."""
     may_shrink: bool = False
     """Whether minimizing has stopped early, or has not begun."""
+    is_traceback: bool = False
+    """Whether ``decisive`` is the traceback of a job that raised an exception before the violation."""
 
     def after_death_of_explainer(self) -> Break:
         """Return the failure with a note that the process which was explaining it has died."""

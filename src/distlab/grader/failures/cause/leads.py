@@ -1,22 +1,21 @@
-"""Finds suspects in a recorded run. This needs no reference solution, and executes none of the student's code.
+"""Reads from a recorded run which function handled a step, and which dealt with a fault.
 
-A minimized run needs each of its faults, so the functions that dealt with a fault are suspects. Coverage misses them
-if they execute the same lines in every run, as ``on_start`` and the handler of an acknowledgement usually do.
+This needs no reference solution, and executes none of the student's code. It yields facts, and not causes.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Iterator, Mapping
 
 from distlab.core import Address
 from distlab.grade.runs.perform import Performance
-from distlab.grader.failures.cause.coverage import Function, refers
+from distlab.grader.failures.cause.coverage import Function
 from distlab.grader.failures.cause.syntax import Syntax
 from distlab.trace import Event, Kind
 from distlab.trace.event import TRIGGERS
 
 Leads = dict[Function, str]
-"""Suspects, most likely first, each with a sentence about what it did in the run."""
+"""Functions, each with a sentence about what it did in the run."""
 
 
 class FailedRun:
@@ -38,7 +37,7 @@ class FailedRun:
     def leads(self) -> Leads:
         """Return the functions that dealt with a crash, a late reply or a duplicate."""
         found = self.unsynced_writers()
-        for function, note in (*self._late_reply(), *self._duplicate(), *self._recovery()):
+        for function, note in (*self._late_reply(), *self._duplicate()):
             found.setdefault(function, note)
         return found
 
@@ -61,22 +60,12 @@ class FailedRun:
                     found = dict.fromkeys(self._authors(pending.pop((node, path))), note) or found
         return found
 
-    def behind(self, events: Iterable[int]) -> Iterator[Function]:
-        """Yield the functions that performed or handled these events, and the handlers in which they occurred."""
-        for event in (self._events[number] for number in events if number in self._events):
-            yield from self._authors(event)
-            is_effect = event.kind not in TRIGGERS
-            yield from self._handlers(self._events.get(event.cause, event) if is_effect else event)
-
-    def _recovery(self) -> Iterator[tuple[Function, str]]:
-        """Yield the ``on_start`` of the last restart, after the helper to which it leaves the disk, if any."""
-        for start in reversed([*self._run.trace.of(Kind.START)]):
-            for handler in self._handlers(start) if start.incarnation else ():
-                on_disk = [f for f, source in self._sources.items() if "disk" in source.names]
-                helpers = [f for f in on_disk if refers(self._sources[handler], f)]
-                for function in [handler] if handler in on_disk else [*helpers[:1], handler]:
-                    yield function, f"It sets up the state with which {start.node} restarted."
-                return
+    def handler_of(self, number: int) -> list[Function]:
+        """Return the student's handler in which the event occurred, if there is one."""
+        if (event := self._events.get(number)) is None:
+            return []
+        is_effect = event.kind not in TRIGGERS
+        return self._handlers(self._events.get(event.cause, event) if is_effect else event)
 
     def _duplicate(self) -> Iterator[tuple[Function, str]]:
         """Yield the handler of the messages that were delivered twice, if they all have the same one."""

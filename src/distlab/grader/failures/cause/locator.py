@@ -1,23 +1,23 @@
-"""Finds the function that most likely caused a failure.
+"""Finds the function that caused a failure, by experiment.
 
-The functions that the failing test executes are ranked by their coverage in a sample of passing and failing tests. Then
-the test is repeated with the reference's version of each module, and of each function in order of rank. A replacement
-is a *cure* if the test then keeps all promises. A replacement that changes nothing clears the student's version, and
-one that crashes proves nothing, because the two programs may represent their state differently. A replacement
-that also changes the messages of a correct run may avoid the bug by chance, so it must cure unrelated tests too.
+The failing test is repeated with the reference's version of each module, and of each function that it executes. A
+replacement is a *cure* if the test then keeps all promises. One that leaves the same failure *clears* the student's
+version. One that crashes or fails differently proves nothing, because the two programs may represent their state
+differently. A cure may also avoid the bug by chance, so cures are compared on other failing tests. For the best cure,
+:mod:`.deciding_call` finds the call that matters.
 
-If there is no cure, or no reference or ``fork`` to find one, the suspects come from coverage, the lab's narrator and
-the run's faults (:mod:`.leads`). A sandboxed program runs in another process, so only its recorded run and the text of
-its files are used. All budgets count events, and the failures of one part share them.
+Coverage and the lab's narrator only decide the order of the experiments. Without the reference or ``fork``, and in the
+sandbox, there are no experiments, and only facts about the run are reported (:mod:`.leads`). All budgets count events,
+and the failures of one part share them.
 """
 
 from __future__ import annotations
 
 import ast
 import sys
-from collections.abc import Callable, Collection, Iterator, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import closing
-from functools import cached_property, partial
+from functools import cached_property
 from itertools import chain, zip_longest
 from pathlib import Path
 from types import ModuleType
@@ -25,7 +25,6 @@ from typing import NamedTuple, TypeVar
 
 from msgspec.structs import replace
 
-from distlab.check import Verdict
 from distlab.core.overlay import is_there
 from distlab.faults import QUIET
 from distlab.grade.lab import Part, Promise, Step, UnitTest
@@ -36,36 +35,25 @@ from distlab.grade.project.layout import solutions_folder
 from distlab.grade.runs.perform import frame_at, judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.failures.cause.coverage import (
-    Coverage,
-    Function,
-    definitions,
-    refers,
-    with_helpers,
-)
-from distlab.grader.failures.cause.first_turn import first_different, observe
-from distlab.grader.failures.cause.leads import FailedRun, Leads
-from distlab.grader.failures.cause.ranking import (
-    MOST_GUESSES,
-    Sample,
-    shortlist,
-    suspicious_line,
-    telling_block,
-    weights,
-)
-from distlab.grader.failures.cause.substitution import Reference
-from distlab.grader.failures.cause.syntax import syntax_of
+from distlab.grader.failures.cause.calls import Switch
+from distlab.grader.failures.cause.coverage import Coverage, Function, definitions, with_helpers
+from distlab.grader.failures.cause.deciding_call import DecidingCall, Switched, deciding_call
+from distlab.grader.failures.cause.leads import FailedRun
+from distlab.grader.failures.cause.ranking import Sample, weights
+from distlab.grader.failures.cause.substitution import Between, Reference, Target
+from distlab.grader.failures.cause.syntax import Syntax, syntax_of
 from distlab.grader.failures.failure_location import decisive_event
 from distlab.grader.failures.own_errors import attempting
-from distlab.grader.failures.recording import Recording, record
+from distlab.grader.failures.recording import Recording
+from distlab.grader.failures.sameness import is_same_violation
 from distlab.grader.failures.story import narrator_of
-from distlab.grader.failures.story_events import step_of
-from distlab.grader.reports.result import Basis, Cause, Frame, State
+from distlab.grader.reports.result import Basis, Break, Cause, Frame, State
 from distlab.grader.sandbox.copies import HAS_COPIES, Copy
 from distlab.sim import Simulation, stream
 from distlab.trace import EVERYTHING, Kind
 
 T = TypeVar("T")
+R = TypeVar("R", str, Function)
 Test = Scenario | UnitTest
 
 MOST_PLACES = 3
@@ -75,8 +63,10 @@ TRIAL_EVENTS = 85_000
 """The budget for repeating tests with replacements."""
 EVENTS_AFTER_CURE = 20_000
 """The part of ``TRIAL_EVENTS`` that may be spent on finding more replacements that fix a failure after the first."""
-COVERAGE_ONLY_EVENTS = 150_000
-"""The budget for measuring coverage if no replacements can be tried."""
+CALL_EVENTS = 100_000
+"""The budget for finding the deciding calls."""
+STUCK_COST = 150_000
+"""The cost of a test that hangs, which exceeds every budget."""
 RUN_COST, UNIT_TEST_COST, FORK_COST = 500, 750, 1_000
 """The fixed overheads of a run, a unit test and a fork, expressed as numbers of events."""
 BLOCKS_PER_EVENT = 30
@@ -87,10 +77,10 @@ CONFIRMATIONS = 3
 """The maximum number of other failing tests on which a successful replacement is confirmed."""
 INDEPENDENT_CURES = 2
 """The number of other failing tests that a replacement must fix if it changes the timing of correct runs."""
-CLEARED, UNHELPFUL = 0.001, 0.2
-"""The weight factors for a function whose replacement leaves the failure identical, or merely changes it."""
+FIRST_TRIALS = 2
+"""The number of functions that are tried alone, before groups are tried to save budget."""
 IN_STEP = 10
-"""The weight factor for the functions of the step whose check has failed, and for their helpers."""
+"""The weight factor for the functions of the failed step, for those that the narrator suspects, and for helpers."""
 
 _CRASH = frozenset({""})
 
@@ -102,6 +92,10 @@ class _Result(NamedTuple):
     fingerprint: object
     """A value that is equal for two executions that behave identically."""
     cost: int
+    reasons: Mapping[str, str] = {}
+    """The verdict's reason for each broken promise."""
+    struck: int = 0
+    """The number of faults that took effect."""
 
 
 class _Measured(NamedTuple):
@@ -128,95 +122,100 @@ class Locator:
         self._uses_reference = uses_reference and is_complete
         self._measured: list[_Measured] = []
         self._trial_budget = TRIAL_EVENTS
+        self._call_budget = CALL_EVENTS
+        self._trials: dict[tuple[Target, int], _Result] = {}
+        self._calls: dict[tuple[Function, int], DecidingCall | None] = {}
+        """Both are kept by the identity of the measured test."""
         self._cures: list[Function] = []
         """The functions whose replacement fixed the previous failure. They often explain the next failure too."""
 
-    def cause(
-        self,
-        promise: Promise,
-        test: Test,
-        observed: Sequence[Frame] = (),
-        recording: Recording | None = None,
-    ) -> Cause | None:
-        """Return the cause of the test's failure, or None if it cannot be located.
+    def located(
+        self, broken: Break, promise: Promise, test: Test, recording: Recording | None = None
+    ) -> Break:
+        """Return the failure with its cause, if one is found. ``recording`` is the scenario's run.
 
-        ``observed`` is the student's stack where the failure became visible. ``recording`` is the scenario's run.
+        A decisive function that an experiment has cleared is removed, unless the report has a cause to show instead.
         """
         if self._solution.name != "own" or self._part.has_free_design:
-            return None
+            return broken
         with attempting("look for the cause", self._solution):
-            if self._solution.is_sandboxed:
-                return self._from_run(promise, recording) if recording else None
-            return self._locate(promise, test, observed, recording)
-        return None
+            cause, cleared = None, set[Function]()
+            if not self._solution.is_sandboxed and HAS_COPIES and self._reference.files:
+                cause, cleared = self._by_experiment(promise, test, broken.decisive, recording)
+            if cause is not None:
+                return replace(broken, cause=cause)
+            if recording is not None:
+                broken = self._from_run(broken, promise, recording, cleared)
+            named = broken.decisive[-1:] if isinstance(test, UnitTest) else broken.decisive[:1]
+            return replace(broken, decisive=()) if _among(named, cleared) else broken
+        return broken
 
-    def _locate(
+    def _by_experiment(
         self, promise: Promise, test: Test, observed: Sequence[Frame], recording: Recording | None
-    ) -> Cause | None:
+    ) -> tuple[Cause | None, set[Function]]:
+        """Return the cause, and the functions that are cleared."""
         failure = self._measure(test)
         if not failure.sample.broken or failure.sample.broken == _CRASH:
-            return None
+            return None, set()
         self._measure_others(promise, test)
-        samples = [each.sample for each in self._measured]
-        stack = {(Path(frame.file).name, frame.function) for frame in observed}
-        running = [f for f in self._coverage.sources if (Path(f.file).name, f.short_name) in stack]
-        weight = {
-            function: value
-            for function, value in weights(failure.sample, samples, running).items()
-            if self._coverage.sources[function] != self._reference.source(function)
-            and not self._is_for_printing(function)
-        }
-        for function in self._of_step(test) & weight.keys():
-            weight[function] *= IN_STEP
-        untried = dict(weight)
-        files, cures = self._try_replacements(failure, weight) if HAS_COPIES else ([], [])
-        cleared = {f for f in weight if weight[f] <= untried[f] * CLEARED}
-        ranked = sorted(weight, key=lambda function: (-weight[function], function))
-        leads: Leads = {}
-        suspects: list[Function] = []
-        if recording is not None:
-            verdict = judge(promise, recording.performance)
-            run = FailedRun(recording.performance, self._coverage.sources)
-            leads = run.unsynced_writers() if cures else run.leads()
-            suspects = self._suspects(promise, recording, verdict, self._coverage.sources)
+        sources = self._coverage.sources
+        # A function that is the same as ours needs no experiment.
+        cleared = {f for f in sources if sources[f] == self._reference.source(f)}
+        ranked = [
+            f for f in self._ranked(promise, failure, observed, recording) if f not in cleared
+        ]
+        files, cures = self._try_replacements(failure, ranked)
+        cleared |= {f for f in ranked if f not in cures and self._is_cleared(f, failure)}
+        remaining = [f for f in ranked if f not in cleared]
         if cures:
-            # The reference's function may have fixed the test just by not calling the student's faulty helper,
-            # or by doing what the student's design leaves to a helper, such as a sync.
-            involved = weight.keys() & {*leads, *(suspects if cures[0] in suspects else ())}
-            helpers = [f for f in self._with_helpers(cures[:1]) if f in involved]
-            helpers += [f for f in ranked if f not in cures and self._is_bypassed(f, cures[0])]
-            chosen = list(dict.fromkeys([*cures[:2], *helpers, *cures[2:]]))
-            basis = Basis.FUNCTION if len(chosen) == 1 else Basis.FUNCTIONS
-        elif len(files) == 1:
-            chosen, basis = [f for f in ranked if f.module in files], Basis.FILE
-        else:
-            chosen, basis = ranked, Basis.COVERAGE
-        if not cures:
-            telling = [f for f in chosen if telling_block(f, failure.sample, samples)]
-            leads = {f: note for f, note in leads.items() if f in chosen and f not in cleared}
-            remaining = [f for f in chosen if f not in cleared]
-            chosen = shortlist(
-                {f: weight[f] for f in chosen},
-                telling,
-                self._with_helpers(suspects),
-                list(leads),
-            )
-            overlooked = self._overlooked(chosen, remaining)
-            chosen += overlooked
-            leads = overlooked | leads
-        chosen = chosen[:MOST_PLACES]
-        places = tuple(
-            frame_at(f.file, suspicious_line(f, failure.sample, samples), f.short_name)
-            for f in chosen
+            return self._of_cures(cures, remaining, failure), cleared
+        if len(files) == 1 and (in_file := [f for f in ranked if f.module in files]):
+            return _of_file(in_file[0].file, [f for f in in_file if f in remaining]), cleared
+        return None, cleared
+
+    def _ranked(
+        self,
+        promise: Promise,
+        failure: _Measured,
+        observed: Sequence[Frame],
+        recording: Recording | None,
+    ) -> list[Function]:
+        """Return the functions that the failing test executes, in the order in which to try them."""
+        samples = [each.sample for each in self._measured]
+        weight = weights(failure.sample, samples, _among(observed, self._coverage.sources))
+        suspects = self._suspects(promise, recording) if recording else []
+        for function in {*self._of_step(failure.test), *suspects} & weight.keys():
+            weight[function] *= IN_STEP
+        ranked = sorted(weight, key=lambda function: (-weight[function], function))
+        return [function for function in ranked if not self._is_for_printing(function)]
+
+    def _of_cures(
+        self, cures: Sequence[Function], remaining: Sequence[Function], failure: _Measured
+    ) -> Cause:
+        first, *others = cures
+        if (key := (first, id(failure))) not in self._calls:
+            self._calls[key] = self._deciding_call(first, failure)
+        found = self._calls[key]
+        notes = {first: ""}
+        # Our function may have cured the test just by not calling the student's faulty helper.
+        for helper in remaining:
+            has_run = found is None or found.involves(helper.short_name)
+            if helper not in cures and has_run and self._is_bypassed(helper, first):
+                notes[helper] = f"It runs as part of {first.short_name}, so it was replaced too."
+        notes |= dict.fromkeys(others, "Our version of this function has the same effect.")
+        chosen = list(notes)[:MOST_PLACES]
+        cause = Cause(
+            tuple(map(_definition, chosen)),
+            Basis.FUNCTION if len(chosen) == 1 else Basis.FUNCTIONS,
+            notes=tuple(notes[f] for f in chosen),
+            is_tested=True,
         )
-        event = 0
-        if basis is Basis.FUNCTION and recording is not None:
-            event = self._first_difference(cures[0], recording)
-        turn: tuple[str, ...] = ()
-        if cures and isinstance(test, UnitTest) and not test.is_of_speed and not test.is_search:
-            turn = self._first_different_turn(cures[0], test)
-        notes = tuple(leads.get(f, "") for f in chosen)
-        return Cause(places, basis, event, notes, turn) if places else None
+        if found is None:
+            return cause
+        cause = replace(cause, call=found.account, contrast=found.contrast)
+        if isinstance(failure.test, UnitTest):
+            return cause
+        return replace(cause, event=found.call.event, moment=found.call.moment)
 
     def _steps_until(self, test: Test) -> Sequence[Step]:
         """Return the steps up to the one that has this unit test, or none."""
@@ -239,61 +238,49 @@ class Locator:
         is_required = function.short_name.startswith("on_") or self._reference.source(function)
         return self._coverage.sources[function].only_prints and not is_required
 
-    def _from_run(self, promise: Promise, recording: Recording) -> Cause | None:
-        """Return the suspects that the run itself points to. The part's files are parsed, but not imported."""
+    def _from_run(
+        self, broken: Break, promise: Promise, recording: Recording, cleared: set[Function]
+    ) -> Break:
+        """Add the handler of the decisive step if it is not known yet, and a fact about the run if there is one."""
+        performance = recording.performance
+        run = FailedRun(performance, self._sources(), is_sandboxed=self._solution.is_sandboxed)
+        verdict = judge(promise, performance)
+        if not broken.decisive and verdict.events and not verdict.is_absence:
+            event = decisive_event(performance, verdict)[0] or verdict.events[-1]
+            broken = replace(broken, decisive=tuple(map(_definition, run.handler_of(event))))
+        for function, note in run.leads().items():
+            if function not in cleared:
+                fact = Cause((_definition(function),), Basis.RUN, notes=(note,), is_tested=True)
+                return replace(broken, cause=fact)
+        return broken
+
+    def _sources(self) -> Mapping[Function, Syntax]:
+        """Return the student's functions. The files of a sandboxed program are parsed, but not imported."""
+        if not self._solution.is_sandboxed:
+            return self._coverage.sources
         files = (self._solution.folders[0] / f"{module}.py" for module in self._part.modules)
         package = self._solution.lab.package
-        sources = {
+        return {
             Function(f"{package}.{file.stem}", name, str(file), node.lineno): syntax_of(node)
             for file in files
             if file.is_file() and not file.is_symlink()
             for name, node in definitions(ast.parse(file.read_bytes()))
         }
-        performance = recording.performance
-        verdict = judge(promise, performance)
-        run = FailedRun(performance, sources, is_sandboxed=True)
-        leads = run.leads()
-        chosen = [*self._suspects(promise, recording, verdict, sources)[:2], *leads]
-        count = min(max(len(set(chosen)), MOST_GUESSES), MOST_PLACES)
-        if not verdict.is_absence:
-            chosen += run.behind([decisive_event(performance, verdict)[0], *verdict.events[-1:]])
-        chosen = list(dict.fromkeys(chosen))[:count]
-        places = tuple(frame_at(f.file, f.line, f.short_name) for f in chosen)
-        notes = tuple(leads.get(f, "") for f in chosen)
-        return Cause(places, Basis.RUN, notes=notes) if places else None
 
-    def _suspects(
-        self, promise: Promise, recording: Recording, verdict: Verdict, among: Collection[Function]
-    ) -> list[Function]:
-        """Return the methods that the lab's narrator suspects, in its order."""
+    def _suspects(self, promise: Promise, recording: Recording) -> list[Function]:
+        """Return the methods that the lab's narrator suspects, and their helpers."""
         run = recording.performance.run
         assert run is not None
         narrator = narrator_of(self._solution.lab, self._part, run.scenario)
-        names: dict[str, None] = {}
+        verdict = judge(promise, recording.performance)
+        names: set[str] = set()
         with attempting("describe the run in this lab's terms", self._solution):
-            names = dict.fromkeys(narrator(run, promise.code, verdict).suspected_methods())
-        return [f for name in names for f in among if name in (f.short_name, f.name)]
+            names = set(narrator(run, promise.code, verdict).suspected_methods())
+        sources = self._coverage.sources
+        return self._with_helpers([f for f in sources if names & {f.short_name, f.name}])
 
     def _with_helpers(self, functions: Sequence[Function]) -> list[Function]:
         return with_helpers(functions, self._coverage.sources)
-
-    def _overlooked(self, chosen: Sequence[Function], among: Sequence[Function]) -> Leads:
-        """Return suspects that coverage misses, because they execute the same lines in passing tests.
-
-        These are the helper to which the first suspect leaves most changes of state, and functions that omit a change.
-        """
-        sources = self._coverage.sources
-        others = [f for f in among if f not in chosen]
-        found: Leads = {}
-        for caller in chosen[:1]:
-            helpers = [f for f in others if refers(sources[caller], f)]
-            helper = max([caller, *helpers], key=lambda f: len(sources[f].changed))
-            if helper != caller:
-                found[helper] = f"It changes state for {caller.short_name}."
-        for function in others:
-            if self._reference.omits_change(function, sources):
-                found.setdefault(function, "It reads a field that it may also need to change.")
-        return found
 
     # -- coverage -------------------------------------------------------------------------------------------------
 
@@ -345,9 +332,8 @@ class Locator:
         else:
             mixed = zip_longest(schedules, self._random_scenarios(), unit_tests)
             others = chain(_neighbors(test), chain.from_iterable(mixed))
-        budget = SAMPLE_EVENTS if HAS_COPIES and self._reference.files else COVERAGE_ONLY_EVENTS
         for other in others:
-            if sum(each.result.cost for each in self._measured) >= budget:
+            if sum(each.result.cost for each in self._measured) >= SAMPLE_EVENTS:
                 break
             if other is not None:
                 self._measure(other)
@@ -376,14 +362,15 @@ class Locator:
             cost = RUN_COST + performance.events
             if performance.problem is not None:
                 is_stuck = performance.problem.state is State.STUCK
-                return _Result(_CRASH, None, COVERAGE_ONLY_EVENTS if is_stuck else cost)
-            judged = (p for p in part.promises if p.judge is not None)
-            broken = frozenset(p.code for p in judged if judge(p, performance).is_broken)
-            return _Result(broken, performance.digest, cost)
+                return _Result(_CRASH, None, STUCK_COST if is_stuck else cost)
+            verdicts = {p.code: judge(p, performance) for p in part.promises if p.judge is not None}
+            reasons = {code: each.reason for code, each in verdicts.items() if each.is_broken}
+            struck = len(performance.applied)
+            return _Result(frozenset(reasons), performance.digest, cost, reasons, struck)
         except (Exception, SystemExit):
             return _Result(_CRASH, None, UNIT_TEST_COST)
         except Stuck:
-            return _Result(_CRASH, None, COVERAGE_ONLY_EVENTS)
+            return _Result(_CRASH, None, STUCK_COST)
 
     # -- replacements ---------------------------------------------------------------------------------------------
 
@@ -392,43 +379,72 @@ class Locator:
         return Reference(self._solution, self._modules, self._uses_reference)
 
     def _try_replacements(
-        self, failure: _Measured, weight: dict[Function, float]
+        self, failure: _Measured, ranked: Sequence[Function]
     ) -> tuple[list[str], list[Function]]:
-        """Return the modules and functions whose replacement fixes the failure, and lower the weights of the others."""
-        if self._cures and all(f in weight and self._cures_it(f, failure) for f in self._cures):
+        """Return the modules and the functions whose replacement cures the failure, the best function first."""
+        if self._cures and all(f in ranked and self._cures_it(f, failure) for f in self._cures):
             return [], self._cures
-        modules = sorted({f.module for f in weight} & self._reference.files.keys())
+        modules = sorted({f.module for f in ranked} & self._reference.files.keys())
         files = [m for m in modules if self._trial_budget > 0 and self._cures_it(m, failure)]
         if len(files) > 1:
             files = self._confirmed(files, failure)
-        cures = []
+        untried = [f for f in ranked if self._reference.source(f) is not None]
+        untried = [f for f in untried if not files or f.module in files]
+        cures: list[Function] = []
+        doubtful: list[Function] = []
         reserve = 0
-        for function in sorted(weight, key=lambda function: (-weight[function], function)):
-            if files and function.module not in files:
-                weight[function] *= CLEARED
-            elif self._trial_budget > reserve and self._reference.source(function) is not None:
-                result = self._trial(function, failure)
-                if not result.broken and self._may_be_chance(function, failure):
-                    continue
-                if not result.broken:
-                    cures.append(function)
-                    reserve = max(reserve, self._trial_budget - EVENTS_AFTER_CURE)
-                elif result.fingerprint == failure.result.fingerprint:
-                    weight[function] *= CLEARED
-                elif result.broken & failure.result.broken:
-                    weight[function] *= UNHELPFUL
-        self._cures = self._confirmed(cures, failure)
+        for function in self._in_order(untried, failure, cures):
+            # A caller cures the test too, if our version of it does not use the faulty function.
+            is_helper = function in self._with_helpers(cures[:1])
+            if self._trial_budget <= (0 if is_helper else reserve):
+                continue
+            if not self._cures_it(function, failure):
+                continue
+            if self._may_be_chance(function, failure):
+                doubtful.append(function)
+            else:
+                cures.append(function)
+                reserve = max(reserve, self._trial_budget - EVENTS_AFTER_CURE)
+        # A doubtful cure is no evidence if it just keeps a fault from striking.
+        struck = failure.result.struck
+        cures = cures or [f for f in doubtful if self._trial(f, failure).struck >= struck]
+        cures = self._confirmed(cures, failure)
+        self._cures = sorted(cures, key=lambda f: len({*self._with_helpers([f])} & {*cures}))
         return files, self._cures
 
-    def _confirmed(self, cures: list[T], failure: _Measured) -> list[T]:
-        """Return the replacements that also fix other tests which violate the same promise.
+    def _in_order(
+        self, untried: list[Function], failure: _Measured, cures: Sequence[Function]
+    ) -> Iterator[Function]:
+        """Yield the functions by rank. If the budget does not suffice for all, narrow them down in groups first."""
+        yield from untried[:FIRST_TRIALS]
+        group = rest = untried[FIRST_TRIALS:]
+        cost = FORK_COST + failure.result.cost
+        if not cures and len(rest) * cost > self._trial_budget:
+            while len(group) > 1 and self._trial_budget > cost:
+                halves = group[: len(group) // 2], group[len(group) // 2 :]
+                curing = (half for half in halves if self._cures_it(frozenset(half), failure))
+                if (half := next(curing, None)) is None:
+                    break
+                group = half
+        yield from dict.fromkeys([*group, *rest])
+
+    def _is_cleared(self, function: Function, failure: _Measured) -> bool:
+        """Return whether the failure stayed when the function was replaced, alone or with others."""
+        return any(
+            _is_same_failure(result, failure.result)
+            for (target, test), result in self._trials.items()
+            if test == id(failure) and not isinstance(target, str) and function in target
+        )
+
+    def _confirmed(self, cures: list[R], failure: _Measured) -> list[R]:
+        """Return the replacements that fix the most other tests which violate the same promise.
 
         This check is needed because a replacement may shift the timing of one run so that it happens to avoid the
         bug.
         """
         others = self._alike(failure)
         cured = [
-            sum(self._cures_it(cure, other) for other in others)  # type: ignore[arg-type]
+            sum(self._cures_it(cure, other) for other in others)
             for cure in cures[: MOST_PLACES + 1]
         ]
         needed = max([*cured, (len(others) + 1) // 2])
@@ -447,7 +463,8 @@ class Locator:
     def _may_be_chance(self, cure: Function, failure: _Measured) -> bool:
         """Return whether the replacement may have fixed the run only by changing its timing.
 
-        That is so if it changes the traffic of a correct run, and fixes too few other failing tests.
+        That is so if it changes the traffic of a correct run, and fixes too few other failing tests. Such a
+        cure counts only if there is no better one.
         """
         test = failure.test
         if isinstance(test, UnitTest):
@@ -476,24 +493,28 @@ class Locator:
             return [(send.node, send.peer, type(send.what).__name__) for send in sends]
 
         self._trial_budget -= FORK_COST + 2 * self._measure(scenario).result.cost
-        return self._with_replacement(cure, traffic) != traffic()
+        return self._with_replacement(frozenset([cure]), traffic) != traffic()
 
-    def _cures_it(self, target: str | Function, failure: _Measured) -> bool:
+    def _cures_it(self, target: Target | Function, failure: _Measured) -> bool:
         return not self._trial(target, failure).broken
 
-    def _trial(self, target: str | Function, failure: _Measured) -> _Result:
-        result = self._with_replacement(target, lambda: self._run(failure.test))
-        result = result or _Result(_CRASH, None, 0)
-        self._trial_budget -= FORK_COST + max(result.cost, failure.result.cost)
-        return result
+    def _trial(self, target: Target | Function, failure: _Measured) -> _Result:
+        replaced = frozenset([target]) if isinstance(target, Function) else target
+        if (key := (replaced, id(failure))) not in self._trials:
+            result = self._with_replacement(replaced, lambda: self._run(failure.test))
+            result = self._trials[key] = result or _Result(_CRASH, None, 0)
+            self._trial_budget -= FORK_COST + max(result.cost, failure.result.cost)
+        return self._trials[key]
 
-    def _with_replacement(self, target: str | Function, work: Callable[[], T]) -> T | None:
+    def _with_replacement(
+        self, target: Target, work: Callable[[], T], between: Between | None = None
+    ) -> T | None:
         """Return the result of ``work`` in a forked process in which ``target`` is replaced, or None if that fails."""
 
         def answer(_: None) -> T | None:
             try:
                 with self._solution.limited():
-                    self._reference.substitute(target)
+                    self._reference.substitute(target, between)
                 return work()
             except (Exception, SystemExit, Stuck):
                 return None
@@ -507,47 +528,60 @@ class Locator:
         return result
 
     def _is_bypassed(self, helper: Function, cure: Function) -> bool:
-        """Return whether the student's version of ``cure`` refers to the helper, but the reference's version does
-        not.
-        """
+        """Return whether the reference lacks the helper, and the student's version of ``cure`` uses it."""
         sources = self._coverage.sources
-        callers = [f for f in sources if self._reference.source(f) is None]
-        callers = [cure, *(f for f in callers if refers(sources[cure], f))]
-        is_used = any(refers(sources[caller], helper) for caller in callers)
-        return is_used and not refers(self._reference.source(cure), helper)
+        own = {f: text for f, text in sources.items() if self._reference.source(f) is None}
+        return helper in with_helpers([cure], own | {cure: sources[cure]})
 
-    def _first_difference(self, cure: Function, recording: Recording) -> int:
-        """Return the ID of the first step whose effects change when ``cure`` is replaced, or 0 if it is unknown."""
-        run = recording.performance.run
-        assert run is not None
-        cured = self._with_replacement(
-            cure, lambda: _steps(record(self._part, self._solution, run.scenario))
-        )
-        pairs = zip(_steps(recording).items(), (cured or {}).values(), strict=False)
-        step = next((number for (number, ours), other in pairs if ours != other), 0)
-        event = run.trace.by_id().get(step)
-        # Two correct versions often differ from the start, for example in how they set their timers.
-        return 0 if event is None or (event.kind == Kind.START and not event.incarnation) else step
+    def _deciding_call(self, cure: Function, failure: _Measured) -> DecidingCall | None:
+        test = failure.test
+        if isinstance(test, UnitTest) and test.is_of_speed:
+            return None
 
-    def _first_different_turn(self, cure: Function, test: UnitTest) -> tuple[str, ...]:
-        """Describe the first handler of the test's nodes whose result changes when ``cure`` is replaced."""
-        decode = narrator_of(self._solution.lab, self._part).decode
-        turns = partial(observe, self._part, self._solution, test, decode)
-        ours = turns()
-        return first_different(ours, self._with_replacement(cure, turns) or ()) if ours else ()
+        def experiment(at: int, restored: Mapping[str, bytes]) -> Switched | None:
+            switch = Switch(self._part, self._solution, at, restored)
+
+            def work() -> tuple[Switched, int]:
+                result = self._run(test)
+                is_same = _is_same_failure(result, failure.result)
+                return Switched(not result.broken, is_same, switch.count, switch.calls), result.cost
+
+            if self._call_budget <= 0:
+                return None
+            found = self._with_replacement(frozenset([cure]), work, switch.between)
+            switched, cost = found or (None, 0)
+            self._call_budget -= FORK_COST + max(cost, failure.result.cost)
+            return switched
+
+        return deciding_call(experiment)
 
 
-def _steps(recording: Recording) -> dict[int, list[str]]:
-    """Return, for each step of the run, its event, its effects except log lines, and the resulting node state."""
-    assert recording.performance.run is not None
-    steps: dict[int, list[str]] = {}
-    for event in recording.performance.run.trace.events:
-        if event.kind not in (Kind.LOG, Kind.PROBE):
-            text = repr((event.node, event.kind, event.peer, event.what))
-            steps.setdefault(step_of(event), []).append(text)
-    for number, texts in steps.items():
-        texts.append(repr(recording.states.get(str(number), ("", ""))[1]))
-    return steps
+def _is_same_failure(result: _Result, failure: _Result) -> bool:
+    if result.broken == _CRASH or not result.broken:
+        return False
+    return result.fingerprint == failure.fingerprint or any(
+        is_same_violation(reason, result.reasons[code])
+        for code, reason in failure.reasons.items()
+        if code in result.reasons
+    )
+
+
+def _definition(function: Function) -> Frame:
+    return frame_at(function.file, function.line, function.short_name)
+
+
+def _among(frames: Sequence[Frame], functions: Iterable[Function]) -> list[Function]:
+    """Return the functions that have one of these frames."""
+    names = {(Path(frame.file).name, frame.function) for frame in frames}
+    return [f for f in functions if (Path(f.file).name, f.short_name) in names]
+
+
+def _of_file(file: str, remaining: Sequence[Function]) -> Cause:
+    """Name a file, and the functions that ran and are not cleared. If there are many, a choice would be a guess."""
+    named = remaining if len(remaining) < MOST_PLACES else ()
+    note = "It ran, and no experiment could clear it."
+    places = (frame_at(file, 1, ""), *map(_definition, named))
+    return Cause(places, Basis.FILE, notes=("", *[note] * len(named)), is_tested=True)
 
 
 def _neighbors(scenario: Scenario) -> list[Scenario]:

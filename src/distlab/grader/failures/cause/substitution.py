@@ -6,8 +6,10 @@ A replacement cannot be undone, so it must be made in a copy of the process.
 from __future__ import annotations
 
 import ast
+import inspect
 import sys
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
+from functools import wraps
 from types import FunctionType, ModuleType
 from typing import Any
 
@@ -18,10 +20,13 @@ from distlab.grader.failures.cause.coverage import (
     Function,
     definitions,
     function_object,
-    with_helpers,
 )
 from distlab.grader.failures.cause.syntax import Syntax, syntax_of
 from distlab.old_names.labs import add_aliases, todays_name
+
+Target = str | frozenset[Function]
+Between = Callable[[FunctionType, Callable[..., Any]], Callable[..., Any]]
+"""Given the student's version of a function and ours, it returns the function to call."""
 
 
 class Reference:
@@ -44,22 +49,13 @@ class Reference:
         """Return the summary of the reference's function with the same name, or None if there is none."""
         return self._sources.get((function.module, _reference_name(function)))
 
-    def omits_change(self, function: Function, sources: Mapping[Function, Syntax]) -> bool:
-        """Return whether the function and its helpers only read a field that the reference's version changes."""
-        if (ours := self.source(function)) is None:
-            return False
-        fields = ours.changed & ours.fields & sources[function].fields
-        return bool(
-            fields.difference(*(sources[f].changed for f in with_helpers([function], sources)))
-        )
-
-    def substitute(self, target: str | Function) -> None:
-        """Replace a module, given by its full name, or a function."""
+    def substitute(self, target: Target, between: Between | None = None) -> None:
+        """Replace a module, given by its full name, or some functions. ``between`` may mix the two versions."""
         lab = self._solution.lab
         given = root() / "grading" / lab.name / "given"
         kept = [file.stem for file in given.glob("*.py")]
-        if isinstance(target, Function):
-            self._substitute_function(target)
+        if not isinstance(target, str):
+            self._substitute_functions(target, between)
             return
         # The result cache cannot track what a forked process reads, so avoid importing more student files here.
         pins = {
@@ -70,17 +66,22 @@ class Reference:
         folders = [given, *self._solution.folders]
         overlay(lab.package, folders, pins | pins_of(lab.package), keep=kept)
 
-    def _substitute_function(self, target: Function) -> None:
+    def _substitute_functions(self, targets: frozenset[Function], between: Between | None) -> None:
         ours = {module: self._load(module) for module in self.files}
-        original = function_object(sys.modules[target.module], target.name)
-        replacement = function_object(ours[target.module], _reference_name(target))
-        if original is None or replacement is None:
-            raise LookupError(target.name)
+        pairs = []
+        for target in sorted(targets):
+            original = function_object(sys.modules[target.module], target.name)
+            found = function_object(ours[target.module], _reference_name(target))
+            if original is None or found is None:
+                raise LookupError(target.name)
+            pairs.append((original, _adapted(found, original)))
         for name, module in ours.items():
             _link(module, sys.modules[name])
-        # Changing the code instead of the name also reaches tables of functions and ``from`` imports.
-        original.__code__ = _forwarder(len(original.__code__.co_freevars)).__code__
-        original.__defaults__, original.__kwdefaults__ = None, {"_replacement": replacement}
+        for original, replacement in pairs:
+            chosen = between(_copy(original), replacement) if between else replacement
+            # Changing the code instead of the name also reaches tables of functions and ``from`` imports.
+            original.__code__ = _forwarder(len(original.__code__.co_freevars)).__code__
+            original.__defaults__, original.__kwdefaults__ = None, {"_replacement": chosen}
 
     def _load(self, name: str) -> ModuleType:
         """Load a reference module under another name, and add its names to the student's module if they are missing."""
@@ -103,6 +104,40 @@ def _reference_name(function: Function) -> str:
     return function.name if has_both else today
 
 
+def _copy(function: FunctionType) -> FunctionType:
+    copy = FunctionType(
+        function.__code__, function.__globals__, None, function.__defaults__, function.__closure__
+    )
+    copy.__kwdefaults__ = function.__kwdefaults__
+    return copy
+
+
+def _added_parameters(ours: FunctionType, theirs: FunctionType) -> int:
+    return theirs.__code__.co_argcount - ours.__code__.co_argcount
+
+
+def _adapted(ours: FunctionType, theirs: FunctionType) -> Callable[..., Any]:
+    """Return our function, made to accept the student's calls even if they have added or renamed parameters."""
+    signature = inspect.signature(theirs)
+    wanted, given = inspect.signature(ours).parameters, signature.parameters
+    is_variadic = any(
+        each.kind in (each.VAR_POSITIONAL, each.VAR_KEYWORD, each.POSITIONAL_ONLY)
+        for each in (*wanted.values(), *given.values())
+    )
+    if list(wanted) == list(given) or len(wanted) > len(given) or is_variadic:
+        return ours
+    renamed = (name for name in given if name not in wanted)
+    sources = {name: name if name in given else next(renamed) for name in wanted}
+
+    @wraps(ours)
+    def adapted(*arguments: Any, **options: Any) -> Any:
+        bound = signature.bind(*arguments, **options)
+        bound.apply_defaults()
+        return ours(**{name: bound.arguments[source] for name, source in sources.items()})
+
+    return adapted
+
+
 def _link(ours: ModuleType, theirs: ModuleType) -> None:
     """Make the reference's code use the student's functions and classes where they have the same names."""
     for name, value in list(vars(ours).items()):
@@ -115,7 +150,7 @@ def _link(ours: ModuleType, theirs: ModuleType) -> None:
         elif (
             isinstance(value, FunctionType)
             and isinstance(other, FunctionType)
-            and value.__code__.co_argcount == other.__code__.co_argcount
+            and 0 <= _added_parameters(value, other) <= len(other.__defaults__ or ())
         ):
             setattr(ours, name, other)
 

@@ -1,4 +1,4 @@
-"""Reads from a function's syntax tree which names it uses, and which fields it changes."""
+"""Reads from a function's syntax tree which names it uses, and whether it only prints."""
 
 from __future__ import annotations
 
@@ -23,10 +23,6 @@ class Syntax(NamedTuple):
     canonical: str
     names: frozenset[str]
     """The variables, functions and attributes that the function mentions."""
-    changed: frozenset[str]
-    """The attributes that it assigns, or whose containers it modifies. Changes through an alias are missed."""
-    fields: frozenset[str]
-    """The attributes of its first parameter that it mentions. That parameter is usually the node."""
     only_prints: bool
 
 
@@ -37,21 +33,8 @@ def syntax_of(function: ast.FunctionDef) -> Syntax:
     names = {node.id for node in nodes if isinstance(node, ast.Name)}
     names |= {node.attr for node in nodes if isinstance(node, ast.Attribute)}
     changed = frozenset(field for node in nodes for field in _changed_by(node))
-    owner = [parameter.arg for parameter in function.args.args[:1]]
-    fields = frozenset(
-        node.attr
-        for node in nodes
-        if isinstance(node, ast.Attribute)
-        and isinstance(node.value, ast.Name)
-        and node.value.id in owner
-    )
-    return Syntax(
-        "".join(map(ast.dump, parts)),
-        frozenset(names),
-        changed,
-        fields,
-        not changed and _only_prints(nodes),
-    )
+    only_prints = not changed and _only_prints(nodes)
+    return Syntax("".join(map(ast.dump, parts)), frozenset(names), only_prints)
 
 
 def _only_prints(nodes: list[ast.AST]) -> bool:
