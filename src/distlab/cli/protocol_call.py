@@ -13,7 +13,7 @@ from msgspec import Struct
 
 from distlab.core.errors import ScenarioError
 from distlab.grade.project.layout import root_of_own_tests
-from distlab.grader.failures.counterexample import Counterexample, known, project_of
+from distlab.grader.failures.counterexample import Counterexample, SavedTest, known, project_of
 
 _DEFINES_A_TEST = re.compile(rb"^(def test|class Test|class .*TestCase\))", re.MULTILINE)
 
@@ -30,6 +30,9 @@ class ProtocolCall(Struct, frozen=True):
     """The code of its part, or empty for any."""
     project: str = ""
     """The directory from which the test's name, and thus its code, was computed. It is empty for the usual one."""
+    command_line: tuple[str, ...] = ()
+    is_module: bool = False
+    """How a script was started, as in :class:`SavedTest`."""
 
     @staticmethod
     def named(text: str, position: int) -> ProtocolCall:
@@ -58,7 +61,9 @@ class ProtocolCall(Struct, frozen=True):
                 f"{saved.id} needs its test, {file!r}; run this where you ran pytest"
             )
         return ProtocolCall(
-            str(path), test if colons else None, saved.test.call, saved.part, str(project)
+            *(str(path), test if colons else None, saved.test.call, saved.part, str(project)),
+            command_line=saved.test.command_line,
+            is_module=saved.test.is_module,
         )
 
     def environment(self) -> dict[str, str]:
@@ -71,10 +76,28 @@ class ProtocolCall(Struct, frozen=True):
 
     def command(self) -> list[str]:
         if self.test is None:
-            return [sys.executable, self.file]
+            return [sys.executable, *self._script(), *self.command_line]
         target = f"{self.file}::{self.test}" if self.test else self.file
         in_one_process = ["-n0"] if find_spec("xdist") else []
         return [sys.executable, "-m", "pytest", "-q", "--tb=short", *in_one_process, target]
+
+    def _script(self) -> list[str]:
+        module = Path(self.file).with_suffix("")
+        if self.is_module and module.is_relative_to(Path.cwd()):
+            return ["-m", ".".join(module.relative_to(Path.cwd()).parts)]
+        return [self.file]
+
+
+def saved_call(name: str, position: int) -> SavedTest:
+    """Return what a counterexample must store in order to repeat a call of the running test or script."""
+    if "::" in name:
+        return SavedTest(name, position, "", None)
+    spec = getattr(sys.modules["__main__"], "__spec__", None)
+    script = spec.name.removesuffix(".__main__") if spec else sys.argv[0]
+    arguments = sys.argv[1:]
+    if script in sys.orig_argv:  # the script may have removed from sys.argv what it has read
+        arguments = sys.orig_argv[sys.orig_argv.index(script) + 1 :]
+    return SavedTest(name, position, "", None, tuple(arguments), spec is not None)
 
 
 def running_test() -> str:

@@ -13,10 +13,10 @@ import msgspec
 from msgspec.structs import replace
 
 from distlab.cli.play import PLAY_VARIABLE
-from distlab.cli.protocol_call import ProtocolCall
+from distlab.cli.protocol_call import ProtocolCall, saved_call
 from distlab.core.errors import ScenarioError
 from distlab.grader.engine.replay import Replayed, replay
-from distlab.grader.failures.counterexample import Counterexample, SavedTest, load, save
+from distlab.grader.failures.counterexample import Counterexample, load, save
 from distlab.grader.protocols.search import ProtocolTest
 
 _FOLDER = "DISTLAB_REPLAY"
@@ -33,17 +33,19 @@ def replay_in_test(saved: Counterexample, neighbours: int, minimize: float = 0) 
             msgspec.json.encode((call, saved, neighbours, minimize))
         )
         environment = {**os.environ, **call.environment(), _FOLDER: folder}
-        done = subprocess.run(call.command(), env=environment, capture_output=True, check=False)
+        done = subprocess.run(
+            call.command(), env=environment, input=b"", capture_output=True, check=False
+        )
         if Path(folder, "answer").exists():
             return msgspec.json.decode(Path(folder, "answer").read_bytes(), type=Replayed)
     output = (done.stdout + done.stderr).decode(errors="replace").strip()[-600:]
-    reason = "its test does not start, or has other nodes or faults now. Run the test instead"
+    reason = "its test does not start, lacks its input, or has other nodes or faults now. Run the test instead"
     raise ScenarioError(f"cannot replay {saved.id}: {reason}.\n{output}")
 
 
 def answer_if_asked(test: ProtocolTest, name: str) -> None:
     """If this process was started to replay or play this call, do so and end the test."""
-    origin = SavedTest(name, _CALLS[name], "", None)
+    origin = saved_call(name, _CALLS[name])
     _CALLS[name] += 1
     if request := os.environ.get(PLAY_VARIABLE):
         from distlab.cli.play.worker import serve_protocol
@@ -69,4 +71,4 @@ def answer_if_asked(test: ProtocolTest, name: str) -> None:
 
 def name_call(counterexample: str, name: str) -> None:
     """Record that the latest call in the test or script ``name`` can replay a counterexample."""
-    save(replace(load(counterexample), test=SavedTest(name, _CALLS[name] - 1, "", None)))
+    save(replace(load(counterexample), test=saved_call(name, _CALLS[name] - 1)))

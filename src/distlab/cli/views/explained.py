@@ -16,7 +16,7 @@ from distlab.course.teaching.steps import Stub
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.lints.lint import Finding
 from distlab.grader.reports.charts import chart_as_html
-from distlab.grader.reports.diagnosis import Place, places_of
+from distlab.grader.reports.diagnosis import places_as_html, places_of
 from distlab.grader.reports.exports import steps_as_html
 from distlab.grader.reports.result import Break, Frame, PartResult, PromiseResult, State
 from distlab.grader.reports.sources import found_by
@@ -128,7 +128,7 @@ def _section(
         else ""
     )
     story = stories.get(found.counterexample)
-    code = "".join(map(_named_place, places_of(found, story)))
+    code = places_as_html(places_of(found, story), has_links=True)
     told = _listed(found.story or found.standing or found.asked) if story is None else ""
     return (
         f'<section><h3><span class="{style}">{word}</span> {_title(promise)}</h3>\n'
@@ -159,15 +159,6 @@ def _folded(hints: Sequence[str], number: int = 1) -> str:
     hint = prose_as_html(hints[number - 1])
     inside = f"<p>{hint}</p>{_folded(hints, number + 1)}"
     return f"<details><summary>Hint {number} of {len(hints)}</summary>{inside}</details>"
-
-
-def _named_place(place: Place) -> str:
-    frame = place.frame
-    function = escape(frame.function and f" in {frame.function}")
-    code = f"<pre>{escape(frame.code)}</pre>" * place.is_line
-    evidence = f"<p>{escape(place.evidence)}" * bool(place.evidence)
-    name = f"{_place(frame.file, frame.line)}{function}"
-    return f'<p class="frame"><b>{escape(place.label)}:</b> {name}{code}{evidence}\n'
 
 
 def _frame(frame: Frame) -> str:

@@ -142,7 +142,7 @@ class FailureScreen:
         lines = self._header(width)
         for label, text, style in self._what_is_wrong(broken, width):
             lines += _labelled(label, text, style, width, most)
-        for place in places_of(broken, self.story):
+        for place in places_of(broken, self.story, shows_ours=True):
             lines += _place(place, width, most)
         for label, text in self._remarks(broken):
             lines += _labelled(label, text, "odd" if label == "Note" else "", width, None)
@@ -315,8 +315,8 @@ def _labelled(label: str, text: str, style: str, width: int, most: int | None) -
 
 def _place(place: Place, width: int, most: int | None) -> list[Text]:
     lines = _labelled(place.label, place.name, "link", width, None)
-    if place.is_line and place.frame.code:
-        lines.append(styled(cut(f"{'':{LABEL + 2}}{place.frame.code}", width), "head"))
+    if place.code:
+        lines.append(styled(cut(f"{'':{LABEL + 2}}{place.code}", width), "head"))
     return [*lines, *_labelled("", place.evidence, "", width, most)]
 
 

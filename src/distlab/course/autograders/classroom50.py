@@ -1,8 +1,9 @@
 """Builds the files of a Classroom 50 autograder.
 
 The layout follows Classroom 50's "Advanced Autograding" page. Its runner starts ``autograder.py`` in the
-student's checkout, identifies the submission in environment variables, and reads ``result.json``. Because the
-runner works in the student's repository, the folder contains only a student release and no secret.
+student's checkout, identifies the submission in environment variables, and reads ``result.json``. Students read
+``release-body.md``. Because the runner works in the student's repository, the folder contains only a student
+release and no secret.
 """
 
 from __future__ import annotations
@@ -26,13 +27,15 @@ import time
 from pathlib import Path
 
 OPTIONS = {options!r}
+LONGEST = 4000  # characters of one explanation, because GitHub limits the text of a release
 FIELDS = dict(
     classroom="CLASSROOM", assignment="ASSIGNMENT", assignment_type="ASSIGNMENT_TYPE", owner="OWNER",
     submission="SUBMISSION_TAG", commit="COMMIT_URL", release="RELEASE_URL", review="REVIEW_URL",
 )
 
 here = Path(__file__).resolve().parent
-Path("result.json").unlink(missing_ok=True)
+for name in ("result.json", "release-body.md"):
+    Path(name).unlink(missing_ok=True)
 if not Path("labs").is_dir():
     sys.exit("Not graded: the repository has no folder labs.")
 subprocess.run([sys.executable, "tools/bootstrap.py"], cwd=here, check=True)
@@ -48,6 +51,17 @@ result.update((field, os.environ.get(name, "")) for field, name in FIELDS.items(
 result["review"] = result["review"] or result["commit"]
 result["datetime"] = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime())
 Path("result.json").write_text(json.dumps(result))
+
+# The student's own text appears only in indented blocks, which Markdown does not interpret.
+failures = dict()
+for test in result["tests"]:
+    if "output" in test:
+        failures.setdefault(test["output"][:LONGEST], []).append(test)
+body = ["### %d of %d points" % (result["score"], result["max-score"])]
+for output, tests in failures.items():
+    body.append("\\n".join("- **%(score)d/%(max-score)d** %(test-name)s" % test for test in tests))
+    body += ["Why:", "\\n".join("    " + line for line in output.splitlines())]
+Path("release-body.md").write_text("\\n\\n".join(body)[: 30 * LONGEST] + "\\n", encoding="utf-8")
 '''
 
 

@@ -33,6 +33,7 @@ from distlab.course.gradebook.feedback import gradescope_results
 from distlab.course.gradebook.identity import KnownStudents, identities
 from distlab.course.pages.class_page import class_page, student_page
 from distlab.course.pages.difficulties_page import difficulties_page
+from distlab.course.pages.student_notes import without_saved_runs
 from distlab.grade.limits.signals import uninterrupted
 from distlab.grader.reports import exports
 from distlab.grader.reports.result import unknown_causes
@@ -320,13 +321,15 @@ def _views(record: Record) -> Mapping[str, str]:
         views |= {
             "report.json": exports.to_json(record.report),
             "results.json": gradescope_results(record),
-            "classroom50.json": exports.to_classroom50(record.report),
+            "classroom50.json": exports.to_classroom50(without_saved_runs(record.report)),
             "junit.xml": exports.to_junit(record.report),
         }
         views |= {
             f"runs/{one.id}.json": msgspec.json.encode(one).decode()
             for one in record.counterexamples
         }
+    elif state(record) == "refused":
+        views["results.json"] = exports.refusal_for_gradescope(record.refused)
     return views
 
 

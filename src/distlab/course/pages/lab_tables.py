@@ -16,8 +16,9 @@ from distlab.course.pages.states import (
 )
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_html
-from distlab.grader.reports.exports import cause_as_text
+from distlab.grader.reports.diagnosis import places_as_html, places_of
 from distlab.grader.reports.result import (
+    Break,
     LabResult,
     PartResult,
     PromiseResult,
@@ -34,6 +35,7 @@ table { border-collapse: collapse; width: 100% } td { padding: .25rem .6rem; bor
 td { vertical-align: top } td:nth-child(-n+3) { white-space: nowrap } progress { width: 8rem }
 h2 { margin-top: 2.5rem } h3 { margin-bottom: .3rem } .good { color: var(--good) } .bad { color: var(--bad) }
 .odd { color: var(--odd) } .dim { opacity: .7 } code { font-size: .9em }
+td p, td pre { margin: .2rem 0 } td pre { white-space: pre-wrap; overflow-wrap: anywhere }
 """
 
 
@@ -68,28 +70,41 @@ def _part(lab: LabResult, part: PartResult, pictures: Container[str]) -> str:
 
 
 def promises_of(part: PartResult, pictures: Container[str] = ()) -> str:
-    """Return an HTML table of a part's promises."""
-    return f"<table>{''.join(_row(promise, pictures) for promise in part.promises)}</table>\n"
+    """Return an HTML table of a part's promises. A failure that costs several of them is explained once."""
+    rows = []
+    explained: dict[Break, str] = {}
+    for promise in part.promises:
+        more, broken = "", promise.broken
+        if promise.state is State.UNKNOWN:
+            more = f'<br><span class="odd">{escape(why_unknown(promise))}</span>'
+        elif broken is not None and promise.state is not State.NOT_STARTED:
+            first = explained.setdefault(broken, promise.code)
+            more = f'<br><span class="bad">The same failure as in {escape(first)}.</span>'
+            if first == promise.code:
+                more = _diagnosis(broken, pictures)
+        rows.append(_row(promise, more))
+    return f"<table>{''.join(rows)}</table>\n"
 
 
-def _row(promise: PromiseResult, pictures: Container[str]) -> str:
+def _diagnosis(broken: Break, pictures: Container[str]) -> str:
+    html = f'<br><span class="bad">{escape(broken.reason)}</span>'
+    for label, value in (("Expected", broken.expected), ("Got", broken.got)):
+        html += f"<p><b>{label}:</b> {escape(value)}</p>" * bool(value)
+    html += places_as_html(places_of(broken))
+    if name := escape(broken.counterexample):
+        html += adapt_commands(f" <code>make replay ID={name}</code>")
+        html += adapt_commands(f" <code>make play ID={name}</code>")
+        if name in pictures:
+            html += f' <a href="pictures/{name}.html">picture</a>'
+        else:
+            html += adapt_commands(f" <code>make show ID={name}</code>")
+    if broken.apology:
+        html += f"<p>{escape(broken.apology)}</p>"
+    return html + chart_as_html(broken.plot)
+
+
+def _row(promise: PromiseResult, more: str) -> str:
     word, style = WORDS[promise.state]
-    more = ""
-    if promise.state is State.UNKNOWN:
-        more = f'<br><span class="odd">{escape(why_unknown(promise))}</span>'
-    elif promise.broken is not None and promise.state is not State.NOT_STARTED:
-        more = f'<br><span class="bad">{escape(promise.broken.reason)}</span>'
-        if name := promise.broken.counterexample:
-            more += adapt_commands(f" <code>make replay ID={escape(name)}</code>")
-            more += adapt_commands(f" <code>make play ID={escape(name)}</code>")
-            if name in pictures:
-                more += f' <a href="pictures/{escape(name)}.html">picture</a>'
-            else:
-                more += adapt_commands(f" <code>make show ID={escape(name)}</code>")
-        more += "".join(f"<br>{escape(line)}" for line in cause_as_text(promise.broken.cause))
-        if promise.broken.apology:
-            more += f"<br>{escape(promise.broken.apology)}"
-        more += chart_as_html(promise.broken.plot)
     return (
         f'<tr><td class="{style}">{word}<td>{promise.earned}/{promise.points}<td class="dim">{escape(promise.code)}'
         f'<td>{escape(promise.title)}{more}<td class="dim">{escape(how_looked(promise))}</tr>\n'

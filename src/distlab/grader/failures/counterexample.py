@@ -33,6 +33,10 @@ class SavedTest(Struct, frozen=True):
     """The parameter that held the scenario, or empty if there is none."""
     arguments: str | None
     """The other arguments that Hypothesis drew, as a dict literal, or None if they cannot be written as literals."""
+    command_line: tuple[str, ...] = ()
+    """The arguments with which a script was started."""
+    is_module: bool = False
+    """Whether the script was started with ``python -m``, so that it may import from its own package."""
 
 
 class Counterexample(Struct, frozen=True):

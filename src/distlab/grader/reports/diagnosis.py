@@ -6,6 +6,8 @@ makes one a *cause*.
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from html import escape
 from typing import NamedTuple
 
 from distlab.grader.reports.result import Basis, Break, Cause, Frame
@@ -28,6 +30,11 @@ class Place(NamedTuple):
     def is_implicated(self) -> bool:
         """Whether an experiment or a traceback points to the place."""
         return self.label in ("Where", "Cause", "Or")
+
+    @property
+    def code(self) -> str:
+        """The line to quote, or "" if only its function matters."""
+        return self.frame.code if self.is_line else ""
 
     @property
     def name(self) -> str:
@@ -53,6 +60,19 @@ def places_of(
     if broken.cause is not None:
         places += _of_cause(broken, broken.cause, story, shows_ours)
     return places or _last_seen(broken)
+
+
+def places_as_html(places: Sequence[Place], *, has_links: bool = False) -> str:
+    """Return a paragraph for each place. With ``has_links``, it leads to ``FILE#LINE``."""
+    paragraphs = []
+    for place in places:
+        name = escape(place.name)
+        if has_links:
+            name = f'<a href="{escape(place.frame.file)}#{place.frame.line}">{name}</a>'
+        code = f"<pre>{escape(place.code)}</pre>" * bool(place.code)
+        evidence = f"<p>{escape(place.evidence)}</p>" * bool(place.evidence)
+        paragraphs.append(f'<p class="frame"><b>{place.label}:</b> {name}</p>{code}{evidence}\n')
+    return "".join(paragraphs)
 
 
 def _of_cause(broken: Break, cause: Cause, story: Story | None, shows_ours: bool) -> list[Place]:

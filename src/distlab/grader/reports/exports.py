@@ -20,8 +20,8 @@ import msgspec
 from distlab.grade.problems import ACCEPTED, WHY_SKIPPED
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_text
+from distlab.grader.reports.diagnosis import places_of
 from distlab.grader.reports.result import (
-    Cause,
     LabResult,
     PartResult,
     PromiseResult,
@@ -32,6 +32,7 @@ from distlab.grader.reports.result import (
     unknown_causes,
 )
 from distlab.grader.reports.sources import found_by
+from distlab.trace.labels import printable
 
 _FAILED = (State.FAILED, State.NOT_STARTED)
 
@@ -96,6 +97,13 @@ def to_gradescope(
             },
         }
     )
+
+
+def refusal_for_gradescope(reason: str) -> str:
+    """Return Gradescope's ``results.json`` for a refused upload. Students cannot read the autograder's log."""
+    advice = adapt_commands("Run `make submit`, and upload the file that it writes.")
+    output = f"Your upload was not graded: {printable(reason).removesuffix('.')}.\n{advice}"
+    return _json({"score": 0, "output": output, "output_format": "text"})
 
 
 def to_junit(report: Report) -> str:
@@ -204,9 +212,9 @@ def in_words(promise: PromiseResult) -> str:
         lines.append(
             f"found: {found_by(broken.found)}" + (f", {broken.size}" if broken.size else "")
         )
-    frames = broken.decisive or (broken.problem.frames if broken.problem else ())
-    lines += [f"{frame.file}:{frame.line}: {frame.code}" for frame in frames]
-    lines += cause_as_text(broken.cause)
+    for place in places_of(broken):
+        lines.append(f"{place.label.lower()}: {place.name}")
+        lines += [f"  {text}" for text in (place.code, place.evidence) if text]
     if broken.apology:
         lines.append(broken.apology)
     if promise.replacement_advice:
@@ -214,15 +222,8 @@ def in_words(promise: PromiseResult) -> str:
     if broken.counterexample:
         lines.append(adapt_commands(f"steer: make play ID={broken.counterexample}"))
         lines.append(adapt_commands(f"replay: make replay ID={broken.counterexample}"))
-    return "\n".join(lines)
-
-
-def cause_as_text(cause: Cause | None) -> list[str]:
-    """Return a line for each suspect function, most likely first."""
-    return [
-        f"possible cause: {place.file}:{place.line}, in {place.function}{note and '. '}{note}"
-        for place, note in (cause.noted() if cause else ())
-    ]
+    # Gradescope would obey the escape sequences in a student's exception.
+    return "\n".join(map(printable, "\n".join(lines).split("\n")))
 
 
 def steps_as_html(steps: Sequence[str]) -> str:
@@ -272,6 +273,7 @@ def to_classroom50(report: Report) -> str:
             "max-score": promise.points,
             "state": promise.state.value,
             "part": f"{lab.number}{part.code}",
+            **({} if promise.state is State.PASSED else {"output": in_words(promise)}),
         }
         for lab, part, promise in _scored_rows(report)
     ]
