@@ -65,8 +65,8 @@ def measure(solution: Solution, seed: int = 0) -> Efficiency:
         messages += sum(event.node != event.peer for event in events[counted:])
         counted = len(events)
         reason = (
-            f"After {min(OPERATIONS, simulation.time // EVERY)} of the {OPERATIONS} operations, your nodes had already "
-            f"sent {messages:,} messages."
+            f"Your nodes sent too many messages: {messages:,} after "
+            f"{min(OPERATIONS, simulation.time // EVERY)} of the {OPERATIONS} operations."
         )
         require(
             messages <= MOST_MESSAGES * OPERATIONS, reason, GOALS[0], f"more than {MOST_MESSAGES}"
@@ -80,8 +80,8 @@ def is_efficient(solution: Solution) -> None:
     times = ["over 2 s" if math.isinf(time) else ms(time) for time in found[1:]]
     figures = [f"{found.messages_per_operation:.1f}", *times]
     summary = (
-        f"Your nodes sent {figures[0]} messages per operation. The median latency was {figures[1]}, and the "
-        f"maximum was {figures[2]}."
+        f"Your nodes missed an efficiency goal. They sent {figures[0]} messages per operation, the "
+        f"median latency was {figures[1]}, and the maximum was {figures[2]}."
     )
     for value, limit, goal, figure in zip(found, GOAL, GOALS, figures, strict=True):
         require(value < limit, summary, goal, figure)

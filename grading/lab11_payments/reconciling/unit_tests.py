@@ -38,7 +38,13 @@ def _reconciled(solution: Solution, books: Books, day: Day, window: int, steps: 
         f"Journal: {_bookings(day.journal)}. Statement: {_bookings(day.statement)}."
     )
     result: Books = solution.module("reconcile").reconcile(books, day, window)
-    require(isinstance(result, Books), "reconcile must return Books.", "Books", result, steps=steps)
+    require(
+        isinstance(result, Books),
+        "reconcile did not return a Books object.",
+        "Books",
+        result,
+        steps=steps,
+    )
     return result
 
 
@@ -68,7 +74,10 @@ def _check_days(
 
 def _compare_books(books: Books, wanted: Books, steps: list[str]) -> None:
     _compare(books, list(wanted.differences), steps)
-    reason, end = "The books do not record the end of the last day.", wanted.reconciled_until
+    reason, end = (
+        "The books have the wrong reconciled_until. It must be the end of the last day.",
+        wanted.reconciled_until,
+    )
     require(books.reconciled_until == end, reason, end, books.reconciled_until, steps=steps)
     for side in ("open_journal", "open_statement"):
         expected, got = getattr(wanted, side), getattr(books, side)

@@ -85,13 +85,16 @@ def _check_source(solution: Solution, code: str, count: int) -> None:
                     log[read[name] : end],
                 )
                 read[name] = max(read[name], end)
-                reason = "receive must return exactly the events that it has not returned before."
+                reason = "receive returned the wrong events. It must return exactly those that it has not returned before."
                 require(code != "EO-S1" or got == wanted, reason, wanted, got, steps=steps)
             times = [max((e.time for e in logs[name][: read[name]]), default=0) for name in logs]
             exact, watermark = max(0, min(times) - disorder), max(0, source.watermark())
             if code == "EO-S1":
                 positions = {name: source.position(name) for name in partitions}
-                reason = "Each position must follow the last event of its partition."
+                reason = (
+                    "position returned the wrong value for a partition. "
+                    "Each position must follow the last event of its partition."
+                )
                 require(positions == read, reason, read, positions, steps=steps)
                 reason = "The watermark is above the time of an event that can still come."
                 require(watermark <= exact, reason, exact, watermark, steps=steps)

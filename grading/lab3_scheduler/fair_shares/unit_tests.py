@@ -149,8 +149,8 @@ def not_whole(solution: Solution) -> None:
         expect(
             words.error(refusal(one_node(solution).add_node, NodeView("other", size))),
             words.error(BAD_RESOURCES),
-            f"add_node() was given a node of {words.size(size)}. It must reject negative or fractional "
-            "amounts, and a size of zero.",
+            f"add_node() did not reject a node of {words.size(size)} with the right error. "
+            "It must reject negative or fractional amounts, and a size of zero.",
         )
     for bad in asks:
         scheduler = one_node(solution)
@@ -158,8 +158,8 @@ def not_whole(solution: Solution) -> None:
         expect(
             words.error(code),
             words.error(BAD_RESOURCES),
-            f"ask() was given a request for {words.request(bad)}. It must reject negative or fractional "
-            "numbers, and a size of zero.",
+            f"ask() did not reject a request for {words.request(bad)} with the right error. "
+            "It must reject negative or fractional numbers, and a size of zero.",
         )
         granted = scheduler.allocate("node", 0)
         require(
@@ -179,8 +179,8 @@ def numbers_after_a_restart(solution: Solution) -> None:
     got = [grant.container for grant in scheduler.allocate("node", 0)]
     require(
         len(got) == 3 and got[0] >= first and got == sorted(set(got)),
-        f"A scheduler created with FairScheduler(first={first}) was asked for three containers. It must "
-        f"grant them with increasing IDs of at least {first}, but it did not.",
+        f"FairScheduler(first={first}) did not grant three requested containers with increasing IDs "
+        f"of at least {first}.",
         f"three increasing IDs, {first} or higher",
         words.listed("ID", got),
     )

@@ -87,9 +87,8 @@ def two_gangs(solution: Solution) -> None:
         gangs = {gang for *_, gang in got}
         require(
             len(got) == 100 and len(gangs) == 1 and gangs <= left,
-            "Gangs (groups that must start together) of 100 containers were waiting for 100 empty nodes "
-            "with room for one container each. One scheduling round must place exactly one whole gang, "
-            "but it did not.",
+            "One scheduling round did not place exactly one whole gang. "
+            "Gangs of 100 containers were waiting for 100 empty nodes with room for one container each.",
             f"100 containers, all of gang {' or '.join(map(repr, sorted(left)))}",
             f"{words.counted(len(got), 'container')}, of {words.listed('gang', map(repr, sorted(gangs)))}",
         )
@@ -106,8 +105,8 @@ def no_way_at_all(solution: Solution) -> None:
     got = placed(packing)
     require(
         len(got) == 1 and not got[0][2],
-        "A small container was waiting behind a gang (containers that must start together) that can "
-        "never fit. The scheduler must place only the small container, but it did not.",
+        "The scheduler did not place exactly the small container that was waiting behind a gang "
+        "(containers that must start together) that can never fit.",
         "1 container placed, the small one",
         _placed(got),
     )

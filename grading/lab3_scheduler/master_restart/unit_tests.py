@@ -109,9 +109,8 @@ def another_decision_comes_first(solution: Solution) -> None:
         result = objects.get(p.result_key(output.task), objects[output.key])
         require(
             result == objects[output.key],
-            "Two ApplicationMaster attempts raced to store the commit decision, which says which task "
-            "outputs are final. The loser must follow the stored decision, but it wrote a different "
-            f"output as the result of task {output.task!r}.",
+            "An ApplicationMaster attempt lost the race to store the commit decision, and then wrote the "
+            f"wrong result for task {output.task!r}. It must follow the stored decision.",
             f"a copy of {output.key!r}",
             f"a copy of {result.decode(errors='replace')!r}",
         )

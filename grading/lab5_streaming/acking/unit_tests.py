@@ -88,9 +88,8 @@ def its_time(solution: Solution) -> None:
             [],
         ]:
             raise Wrong(
-                f"The test gave a Ledger an Init for tuple tree {ROOT} and only an Ack for tree 8, and "
-                f"then called rotate() four times. The timeout is 3 calls, so tree {ROOT} must time out "
-                "at the third call. Tree 8 must not be reported, because its spout is unknown.",
+                f"Four calls of Ledger.rotate() reported the wrong timeouts. Tree {ROOT} has an Init, and the "
+                "timeout is 3 calls. Tree 8 has only an Ack, so its spout is unknown.",
                 _timeouts([[], [], [(ROOT, "spout")], []]),
                 _timeouts(calls),
             )
@@ -108,9 +107,8 @@ def its_time(solution: Solution) -> None:
     ledger.ack(ROOT, 6)
     if (found := [tuple(pair) for pair in ledger.rotate()]) != [(ROOT, "spout")]:
         raise Wrong(
-            f"Tuple tree {ROOT} (the records derived from one message) was still unfinished after three "
-            "timer ticks (calls of Ledger.rotate()). The third call must report that tree, and no other, "
-            "as timed out, but did not. An Ack that arrived just before must not extend the timeout.",
+            f"The third call of Ledger.rotate() did not report exactly the unfinished tuple tree {ROOT} "
+            "as timed out. An Ack that arrived just before must not extend the timeout.",
             _trees([(ROOT, "spout")]),
             _trees(found),
         )
@@ -140,8 +138,8 @@ def apart(solution: Solution) -> None:
     ledger.init(2, 9, "b")
     if (got := str(ledger.ack(2, 9))) != "b":
         raise Wrong(
-            "Two tuple trees were pending, and the last Ack of the second tree arrived. Ledger.ack() "
-            "must then return the name of that tree's spout (source), but it did not.",
+            "Ledger.ack() did not return the name of the right spout (source) for the last Ack of the "
+            "second of two pending tuple trees.",
             _outcome("b"),
             _outcome(got),
         )

@@ -162,8 +162,8 @@ def goes_on(solution: Solution) -> None:
     left = [pair for pair in first if pair[1] != 7]
     if (found := _shown(store.snapshot())) != left:
         raise Wrong(
-            "The test cleared the state and the timer of key 7 (an integer). The next snapshot must hold "
-            "exactly the entries of the remaining keys, 'ann' and '7' (a string), but it did not.",
+            "The snapshot has the wrong entries after the test cleared the state and the timer of the "
+            "integer key 7. The string keys 'ann' and '7' must remain.",
             _entries(left, found),
             _entries(found, left),
         )
@@ -184,9 +184,8 @@ def two_kinds(solution: Solution) -> None:
     store.restore(Saved(split={"todo": [1]}, union={"todo": [2]}, shared={"model": {"a": 3}}))
     if (found := (store.items("todo", False), store.items("todo", True))) != ([1], [2]):
         raise Wrong(
-            "The test restored two lists that are both named 'todo': a split list (divided among subtasks on "
-            "rescaling) and a union list (copied to all subtasks). The state store must keep them separate, "
-            "but items() did not return each list's own contents.",
+            "items() returned the wrong contents for a restored split list and union list that are both "
+            "named 'todo'. The state store must keep them separate.",
             "split list [1], union list [2]",
             f"split list {found[0]}, union list {found[1]}",
         )
@@ -198,8 +197,8 @@ def two_kinds(solution: Solution) -> None:
         {"model": {"a": 3}},
     ):
         raise Wrong(
-            "The test restored a state store and then called snapshot() twice. The second snapshot no longer "
-            "matches the restored state. Taking a snapshot must not change the store.",
+            "The second snapshot() of a restored state store differs from the restored state. "
+            "Taking a snapshot must not change the store.",
             _kinds(({"todo": [1]}, {"todo": [2]}, {"model": {"a": 3}}), kept),
             _kinds(kept, ({"todo": [1]}, {"todo": [2]}, {"model": {"a": 3}})),
         )
@@ -211,8 +210,8 @@ def _one_of_two(store: Any) -> None:
     store.write("sum", "ann", None)
     if (found := store.read("last", "ann")) != 5:
         raise Wrong(
-            "Key 'ann' had two state variables, 'sum' and 'last'. Clearing 'sum' also changed 'last', which "
-            "must keep its value.",
+            "Clearing the state variable 'sum' of key 'ann' also changed its variable 'last', which must "
+            "keep its value.",
             "'last' = 5",
             f"'last' = {found!r}",
         )
@@ -236,8 +235,8 @@ def _one_of_two(store: Any) -> None:
     got = [shown for shown in _shown(store.snapshot()) if shown[:2] == ("timer", "ann")]
     if got != [("timer", "ann", 3), ("timer", "ann", 5)]:
         raise Wrong(
-            "The test set two timers for key 'ann' that differ only in their time. snapshot() must "
-            "contain each of them once, but it did not.",
+            "snapshot() does not contain each of two timers exactly once. "
+            "Both are for key 'ann', and they differ only in their time.",
             "timer times: 3 and 5",
             f"timer times: {listed([str(one[2]) for one in got]) or 'none'}",
         )

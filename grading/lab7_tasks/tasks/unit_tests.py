@@ -53,7 +53,10 @@ def released_wait(solution: Solution) -> None:
 def fractions_add_up(solution: Solution) -> None:
     node, tasks = NodeBench(solution), [task(f"t{n}", resources=((CPU, 0.05),)) for n in range(20)]
     node.assign(*tasks)
-    reason = "The node has 1 CPU, but did not start all of 20 tasks that need 0.05 each."
+    reason = (
+        "The node started the wrong number of tasks. "
+        "Its 1 CPU has room for all 20 tasks, which need 0.05 each."
+    )
     expect(len(node.started()), 20, f"{reason} Pool avoids rounding errors.")
 
 

@@ -62,7 +62,8 @@ def planted_blockers(solution: Solution) -> None:
 def tied_latencies(solution: Solution) -> None:
     got = _counts(solution, [{"ads": 50, "prices": 50, "users": 10} for _ in range(400)])
     reason = (
-        "400 requests have the same latency, and in each 'ads' and 'prices' reply last together."
+        "The counts are wrong for 400 requests with the same latency, in each of which 'ads' and "
+        "'prices' reply last together."
     )
     is_right = sum(got.values()) == 4 and "users" not in got
     require(is_right, reason, "counts for 'ads' or 'prices' that sum to 4", got)

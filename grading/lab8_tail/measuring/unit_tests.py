@@ -148,9 +148,9 @@ def _check_snapshot(
     most, count = sum(now - time <= window for time, _ in recorded), snapshot.count()
     expected = f"{least} samples" if least == most else f"{least} to {most} samples"
     reason = "A snapshot has more samples than were recorded within the window."
-    require(count <= most, reason, expected, count, "", steps)
+    require(count <= most, reason, expected, f"a count of {count}", "", steps)
     reason = "A snapshot lacks samples that were recorded within the last 3/4 of the window."
-    require(count >= least, reason, expected, count, "", steps)
+    require(count >= least, reason, expected, f"a count of {count}", "", steps)
     if count:
         newest, got = recorded[-1][1], snapshot.percentile(100)
         is_close = isinstance(got, int | float) and abs(got - newest) <= 0.020001 * newest

@@ -176,8 +176,8 @@ def _require_few_reads(solution: Solution, most: int, queries: Sequence[Query]) 
         if reads > most:
             _run(solution, [[]], [LARGE], BLOCK_SIZE, [query])  # the report shows the last call
         what = f"Taking {query.most} rows from {query}" if query.most else str(query)
-        reason = f"{what} read {reads} blocks."
-        require(reads <= most, reason, f"at most {most}", reads, steps=steps)
+        reason = f"{what} read too many blocks."
+        require(reads <= most, reason, f"at most {most} blocks", f"{reads} blocks", steps=steps)
 
 
 def point_reads(solution: Solution) -> None:
@@ -190,8 +190,8 @@ def point_reads(solution: Solution) -> None:
 def absent_keys(solution: Solution) -> None:
     queries = [Query("table", "get", (b"key-%03d" % n, LATEST)) for n in range(1, 200, 2)]
     reads = sum(count for _, _, count in _run(solution, [], [LARGE], BLOCK_SIZE, queries))
-    reason = f"100 reads of absent keys read {reads} blocks, although the table has a Bloom filter."
-    require(reads <= 10, reason, "at most 10", reads)
+    reason = "100 reads of absent keys read too many blocks, although the table has a Bloom filter."
+    require(reads <= 10, reason, "at most 10 blocks", f"{reads} blocks")
 
 
 def short_scans(solution: Solution) -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from distlab.core import MS, Address, Ok
+from distlab.grade.narrator import counted
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, expect, require, sent
 from labs.lab0_rpc.protocol import Add, Answer, Call, ClientConfig, RequestId, ServerConfig
@@ -29,18 +30,21 @@ def resends_calls(solution: Solution) -> None:
     expect(
         sorted({(call.id.client, call.id.number, call.account, call.amount) for call in calls}),
         [("c0", 1, "a", 5), ("c0", 2, "b", 7)],
-        "The front must get calls with each operation's client, number, account and amount.",
+        "The client did not send the front the right calls. "
+        "Each is shown as (client, number, account, amount).",
     )
     for call in calls:
         attempts = sum(other.id == call.id for other in calls)
         require(
             attempts >= 3,
-            f"Operation {call.id.number} has no reply, so the client must keep resending it with the same ID.",
-            "at least three attempts",
-            attempts,
+            f"The client sent operation {call.id.number} too few times with the same ID. "
+            "It must keep resending a call that has no reply.",
+            "at least 3 attempts",
+            counted(attempts, "attempt"),
         )
         require(
             call.settled in (0, 1),
+            "A call has the wrong value in its settled field. "
             "Operation 1 is still pending, so no call may declare it settled.",
             "settled=1",
             call,
@@ -50,8 +54,9 @@ def resends_calls(solution: Solution) -> None:
 def executes_calls_once(solution: Solution) -> None:
     server = Bench(solution.module("server").Server, ServerConfig(), "s0")
     for rule in (
-        "The reply to a new call must have its ID and the account's resulting balance. Only an overdraft is refused.",
-        "A duplicate call must get the same reply as the original.",
+        "The server's reply to a new call is missing or wrong. "
+        "It must have the call's ID and the resulting balance. Only an overdraft is refused.",
+        "The server's reply to a duplicate call is missing or differs from its reply to the original.",
     ):
         for client, number, account, amount, balance, refused in _EXCHANGES:
             request = RequestId(Address(client), 1, number)
@@ -68,4 +73,8 @@ def ignores_a_second_reply(solution: Solution) -> None:
     for call in client.said(Call)[:1] * 2:
         client.deliver(Answer(call.id, 12), "front")
         client.advance(100 * MS)
-    expect(client.outcome(ticket), Ok(12), "The operation must finish with the reply's balance.")
+    expect(
+        client.outcome(ticket),
+        Ok(12),
+        "The client did not finish the operation with the balance from the reply.",
+    )

@@ -64,7 +64,11 @@ class _Master(Bench):
         self.asked += 1
         worker = f"worker-{self.asked}"
         reply = self.reply_to(p.Ask((1, 1)), worker, p.RunMap, p.RunReduce, p.Idle)
-        expect(reply.request, (1, 1), "A reply must have the ID of its Ask.")
+        expect(
+            reply.request,
+            (1, 1),
+            "The master's reply has the wrong request ID. It must repeat the ID of the Ask.",
+        )
         if not isinstance(reply, p.Idle):
             self.workers[reply.attempt] = worker
         return reply
@@ -85,19 +89,26 @@ class _Master(Bench):
         expect(
             [f"{o.attempt.phase} {o.attempt.task} of {o.attempt.job}" for o in orders],
             [f"{phase} {task} of job" for task in range(count)],
-            f"The job has {count} {phase} tasks that can start. Each must go to exactly one of the workers that ask.",
+            f"The master did not assign each of the job's {count} {phase} tasks exactly once to the "
+            "workers that asked.",
         )
         return orders
 
-    def require_idle(self, why: str) -> None:
+    def require_idle(self, situation: str) -> None:
         """A master may also keep a request waiting until it has a task, so only a wrong reply counts."""
         for reply in sent(self.deliver(p.Ask((1, self.asked)), "spare"), to="spare"):
-            expect(reply, p.Idle((1, self.asked), ("job",)), why)
+            expect(
+                reply,
+                p.Idle((1, self.asked), ("job",)),
+                f"The master's reply to Ask is wrong when {situation}.",
+            )
 
     def report(self, report: p.MapDone | p.ReduceDone) -> None:
         noted = self.reply_to(report, self.workers[report.attempt], p.Noted)
         expect(
-            noted, p.Noted(report.attempt, True), "The master must accept a task's first report."
+            noted,
+            p.Noted(report.attempt, True),
+            "The master's reply to a task's first report is wrong. It must accept that report.",
         )
 
     def finish_maps(self) -> list[p.Attempt]:
@@ -123,16 +134,20 @@ def assigns_map_tasks(solution: Solution) -> None:
     expect(
         [order.split for order in orders], SPLITS, f"The map tasks have the wrong splits. {_INPUTS}"
     )
-    expect(orders[0].attempt.master, MASTER, "Workers report to the master that an Attempt names.")
+    expect(
+        orders[0].attempt.master,
+        MASTER,
+        "An Attempt has the wrong address in its master field. Workers send their reports to that address.",
+    )
     master.require_working("is running")
-    master.require_idle("All map tasks are running, so no task can start.")
+    master.require_idle("all map tasks are running and no other task can start")
 
 
 def repeats_an_order(solution: Solution) -> None:
     master = _Master(solution)
     (first, *_) = master.assigned(p.RunMap, len(SPLITS))
     again = master.reply_to(p.Ask((1, 1)), master.workers[first.attempt], p.RunMap, p.Idle)
-    expect(again, first, "A repeated Ask must get the same assignment.")
+    expect(again, first, "The master did not reply to a repeated Ask with the same assignment.")
 
 
 def assigns_reduce_tasks(solution: Solution) -> None:
@@ -143,13 +158,14 @@ def assigns_reduce_tasks(solution: Solution) -> None:
         expect(
             [(one.attempt.path, one.holder) for one in order.inputs],
             [(one.path, master.workers[one]) for one in attempts],
-            f"{task} needs each map task's attempt and holder, in the order of the tasks.",
+            f"{task} has the wrong inputs, shown as (attempt, holder). "
+            "It needs one for each map task, in the order of the tasks.",
         )
         sizes = [one.size for one in order.inputs]
         expect(
             sizes,
             [*range(first_size, first_size + 5)],
-            f"{task} needs the sizes of its own partition.",
+            f"{task} has the wrong input sizes. It needs the sizes of its own partition.",
         )
 
 
@@ -169,21 +185,24 @@ def finishes_a_job(solution: Solution) -> None:
     over = _after_the_job(solution).submit()
     require(
         isinstance(over, p.JobOver) and not over.record.failure,
-        "All tasks are completed, so the reply to Submit must say that the job has succeeded.",
-        "JobOver",
+        "The master's reply to Submit does not report success, although all tasks are completed.",
+        "JobOver without a failure",
         over,
     )
     expect(
         dict(over.record.counters),
         {"records": 10, "skipped": 10},
-        "The job's counters must be the sums of its five map tasks' counters.",
+        "The job has the wrong counters. They must be the sums of its five map tasks' counters.",
     )
 
 
 def ignores_duplicates(solution: Solution) -> None:
     master = _Master(solution)
     first = master.ask()
-    require(isinstance(first, p.RunMap), "The first worker that asks must get a map task.")
+    require(
+        isinstance(first, p.RunMap),
+        "The master did not assign a map task to the first worker that asked.",
+    )
     done = p.MapDone(first.attempt, (1, 1), ())
     master.report(done)
     second = master.reply_to(p.Ask((1, 2)), "worker-1", p.RunMap, p.Idle)
@@ -208,7 +227,8 @@ def loses_no_task_to_a_copy(solution: Solution) -> None:
     reply = master.reply_to(p.Ask((1, 2)), "spare", p.RunMap, p.Idle)
     require(
         isinstance(reply, p.RunMap),
-        "A worker ignores an assignment for a request that has already got Idle. Its next request must get the task.",
+        "The master did not assign a waiting task to a worker's new request. "
+        "A worker ignores an assignment for a request that has already got Idle.",
         "RunMap for the job other",
         reply,
     )

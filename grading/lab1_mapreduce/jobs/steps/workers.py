@@ -6,6 +6,7 @@ from typing import Any
 
 from distlab.core import MS, Finished, Message
 from distlab.core.effects import Effect
+from distlab.grade.narrator import counted
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import expect, require
 from grading.lab1_mapreduce.jobs.unit_tests.masters import MASTER, TICK, TICKS
@@ -40,7 +41,7 @@ class _Worker(WorkerBench):
         expect(
             [done for done in self.said(p.MapDone, to=MASTER) if done.attempt == attempt][:1],
             [p.MapDone(attempt, (5, 10), _COUNTERS)],
-            "A worker must report the result of a finished map attempt to its master.",
+            "A worker did not send its master the right MapDone for a finished map attempt.",
         )
         return attempt
 
@@ -51,11 +52,16 @@ def asks_until_answered(solution: Solution) -> None:
     asks = worker.said(p.Ask, to=MASTER)
     require(
         len(asks) >= 3,
-        "A worker must ask its master for work when it starts, and must keep resending an unanswered Ask.",
+        "A new worker sent its master too few Ask messages. "
+        "It must ask for work when it starts, and keep resending an unanswered Ask.",
         "at least three Ask messages within a second",
-        len(asks),
+        counted(len(asks), "Ask message"),
     )
-    expect(asks[1], asks[0], "A worker must resend an unanswered Ask unchanged.")
+    expect(
+        asks[1],
+        asks[0],
+        "A worker's second Ask differs from its first. It must resend an unanswered Ask unchanged.",
+    )
 
 
 def polls(solution: Solution) -> None:
@@ -71,13 +77,13 @@ def polls(solution: Solution) -> None:
         worker.advance(2 * MS)
     require(
         len(answered) == 8,
-        "After each Idle, a worker must ask again, with a greater request ID.",
+        "A worker stopped sending new requests. After each Idle, it must ask again with a greater request ID.",
         "new requests without end",
         f"only the requests {answered}",
     )
     require(
         times[-1] - times[0] >= 40 * MS,
-        "After Idle, a worker must wait before it asks again.",
+        "A worker asked for work again too soon after Idle.",
         "about 10 ms (config.poll) between requests",
         f"8 requests in {(times[-1] - times[0]) // MS} ms",
     )
@@ -97,6 +103,7 @@ def serves_pieces(solution: Solution) -> None:
     expect(
         worker.said(to="worker-3")[:1],
         [p.Piece(attempt, 1, 4, b"456")],
+        "A worker's reply to a Fetch is missing or wrong. "
         f"Partition 1 holds {_PARTITIONS[1]!r}, and a reducer has requested 3 bytes from offset 4.",
     )
 
@@ -110,7 +117,8 @@ def requests_a_piece(solution: Solution) -> None:
     expect(
         [(fetch.output.path, fetch.part, fetch.start) for fetch in fetches[:1]],
         [("job/map-0/master-1.2.5", 1, 0)],
-        "A reducer must send the holder a Fetch with the map attempt, its own partition, and the offset 0.",
+        "A reducer's first Fetch to the holder is missing or wrong. "
+        "It is shown as (map attempt, partition, offset).",
     )
 
 
@@ -136,14 +144,16 @@ def ignores_old_pieces(solution: Solution) -> None:
 def _require_whole_input(worker: _Worker, job: Any) -> None:
     require(
         job,
-        "After each piece, a reducer must request the next, or start its ReduceAttempt if it has all 8 bytes.",
+        "A reducer did not start its ReduceAttempt. "
+        "After each piece, it must request the next, or start the attempt if it has all 8 bytes.",
         "a running ReduceAttempt",
         f"only requests at the offsets {sorted({fetch.start for fetch in worker.said(p.Fetch)})}",
     )
     expect(
         [worker.disk.exists(path) and worker.disk.read(path) for path in job.files],
         [b"12345678"],
-        "When the ReduceAttempt starts, each of its files must hold a whole input.",
+        "The ReduceAttempt's input files are missing or have the wrong contents. "
+        "When it starts, each file must hold a whole input.",
     )
 
 

@@ -282,9 +282,8 @@ def rejected_counters_are_ignored(solution: Solution) -> None:
             total = dict(over.record.counters).get("matches")
             require(
                 total in accepted,
-                f"The job's only map task ran twice, finishing first on {order[0]} and then on "
-                f"{order[1]}. The job's counter 'matches' must have the value from the run that the "
-                "master accepted, but it has another value.",
+                "The job's counter 'matches' does not have the value of the run that the master accepted. "
+                f"The only map task finished on {order[0]} and then on {order[1]}.",
                 f"a total of {' or '.join(map(str, sorted(accepted)))}",
                 f"a total of {total}",
             )
@@ -303,7 +302,8 @@ def counters_are_added_by_name(solution: Solution) -> None:
         expect(
             {name: value for name, value in over.record.counters if value},
             {"empty": 2, "long": 430, "records": 3},
-            "Three map tasks reported different sets of counters. The master must add them up by name.",
+            "The job has the wrong counters. "
+            "Three map tasks reported different sets of counters, and the master must add them up by name.",
         )
 
 

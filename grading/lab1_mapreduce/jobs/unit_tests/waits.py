@@ -115,8 +115,8 @@ def missing_output_is_reported(solution: Solution) -> None:
     expect(
         worker.said(p.OutputLost, to=MASTER)[:1],
         [p.OutputLost(attempt, missing.attempt)],
-        "A holder replied Gone. The reducer must send the master an OutputLost with its own attempt and "
-        "the map attempt whose output is missing.",
+        "A reducer did not send the master the right OutputLost after a holder replied Gone. "
+        "It must name its own attempt and the missing map attempt.",
     )
     worker.begins(0, situation="A reducer had reported a lost input")
 

@@ -20,8 +20,8 @@ def proposes_until_answered(solution: Solution) -> None:
     expect(
         [(request.isr, request.leader_epoch, request.version) for request in requests[-1:]],
         [(("b1",), 0, 1)],
-        "Follower b2 never fetches, and the controller has not replied. Leader b1 must keep "
-        "proposing the ISR [b1], with epoch 0 and version 1.",
+        "Leader b1 did not keep sending the right proposal, shown as (ISR, epoch, version). "
+        "Follower b2 never fetches, and the controller has not replied.",
     )
     for isr, version in ((("b1",), 2), (("b1", "b2"), 1)):
         state = PartitionState(P, ALL3, "b1", 0, isr, version)
@@ -30,7 +30,8 @@ def proposes_until_answered(solution: Solution) -> None:
         expect(
             broker.view().isr,
             ("b1",),
-            "A leader must use the ISR with the highest version that it has received.",
+            "After a PartitionAltered, leader b1 has the wrong ISR. "
+            "It must use the ISR with the highest version that it has received.",
         )
 
 

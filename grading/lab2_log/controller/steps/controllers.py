@@ -54,7 +54,10 @@ class _Unfinished(Controller):
 
 def becomes_active(solution: Solution) -> None:
     controller = _Unfinished(solution, _AFTER_CLAIMING)
-    require(not controller.node.probe().is_active, "A controller must start as a standby.")
+    require(
+        not controller.node.probe().is_active,
+        "A new controller is already active. It must start as a standby.",
+    )
     controller.advance(SECOND)
     require(
         controller.node.probe().is_active,
@@ -65,7 +68,7 @@ def becomes_active(solution: Solution) -> None:
     expect(
         controller.node.probe().epoch,
         controller.followers[QUORUM[1]].term,
-        "The controller epoch must be the Raft term.",
+        "The active controller has the wrong epoch. The controller epoch must be the Raft term.",
     )
 
 
@@ -74,7 +77,7 @@ def commits_a_leader(solution: Solution) -> None:
     controller.pass_time(SECOND)
     require(
         controller.state and controller.state.leader,
-        "All brokers have sent heartbeats for 1 s, so the committed metadata must name a leader.",
+        "The committed metadata names no leader, although all brokers have sent heartbeats for 1 s.",
         "a leader",
         leader_of(controller.state),
     )
@@ -82,7 +85,7 @@ def commits_a_leader(solution: Solution) -> None:
     expect(
         sorted(controller.node.probe().cluster.brokers),
         ["b1", "b2", "b3"],
-        "The committed metadata must list every broker that sends heartbeats.",
+        "The committed metadata lists the wrong brokers. It must list every broker that sends heartbeats.",
     )
 
 
@@ -98,8 +101,8 @@ def announces_until_heard(solution: Solution) -> None:
         copies = states.count(controller.state)
         require(
             1 <= copies <= 4,
-            f"Every LeaderAndIsr of the first second was lost, and {broker} acknowledges all later ones. "
-            "The controller must resend the current state until it is acknowledged, and must then stop.",
+            f"The controller sent {broker} too {'many' if copies else 'few'} copies of the current state "
+            "after 1 s of message loss. It must resend LeaderAndIsr until it is acknowledged, then stop.",
             "1 to 4 copies in the next 2 s",
             f"{copies} copies",
         )

@@ -55,8 +55,8 @@ def elections(solution: Solution) -> None:
             expect(
                 _text(new.leader, new.isr, new.elr),
                 _text(*wanted),
-                "decisions.apply must follow the order of the assignment, which is "
-                f"[{', '.join(replicas)}] in this test. The partition has {_text(leader, isr, elr)}, "
+                "decisions.apply returned the wrong leader, ISR or ELR. It must follow the order of the "
+                f"assignment, [{', '.join(replicas)}]. The partition has {_text(leader, isr, elr)}, "
                 f"min_insync is {len(replicas)}, and unclean elections are allowed. Then "
                 f"{command_text(command)}.",
             )
@@ -76,8 +76,8 @@ def wanted_isr(solution: Solution) -> None:
         expect(
             list(insync.wanted_isr(state, progress, 7, 100, 50)),
             list(replicas),
-            "Every follower has caught up, so wanted_isr must return all replicas in the order of the "
-            "assignment.",
+            "wanted_isr did not return all replicas in the order of the assignment, although every "
+            "follower has caught up.",
         )
 
     check()

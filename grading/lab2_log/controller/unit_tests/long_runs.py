@@ -29,9 +29,8 @@ def announcement_is_resent(solution: Solution) -> None:
     )
     require(
         since is None,
-        "The controller received broker b1's heartbeats, but all messages to b1 were lost. After "
-        f"{(since or 0) // MS} ms, it did not resend the partition state (LeaderAndIsr) for over 2 s. It "
-        "must keep resending, because the loss can end at any time.",
+        f"After {(since or 0) // MS} ms in which all its messages to the live broker b1 were lost, "
+        "the controller did not resend LeaderAndIsr for over 2 s. It must keep resending.",
         "a LeaderAndIsr at least every 2 s",
         "no LeaderAndIsr for over 2 s",
     )
@@ -92,9 +91,8 @@ def proposal_is_resent(solution: Solution) -> None:
     since = first_silence(broker, broker.advance, (AlterPartition,), "controller", IN_TIME)
     broker.require(
         since is None,
-        f"Leader b1 got no reply to its proposal (AlterPartition). After {(since or 0) // MS} ms, it did "
-        "not resend the proposal for over 2 s. It must keep resending, because the controller can "
-        "return at any time.",
+        f"After {(since or 0) // MS} ms without a reply, leader b1 did not resend its proposal "
+        "(AlterPartition) for over 2 s. The controller can return at any time.",
         "an AlterPartition at least every 2 s",
         "no AlterPartition for over 2 s",
     )

@@ -79,9 +79,9 @@ def check_decision(before: Cluster, command: Command, rules: Rules, after: Clust
         if new != wanted:
             required, returned = contrast(wanted, new)
             raise Wrong(
-                f"In the last step, {command_text(command)}. Partition {name}, whose assignment is "
-                f"[{', '.join(old.replicas)}], must then have {required}, but decisions.apply returned "
-                f"{returned}. In this test, min_insync is {rules.min_insync}, and unclean elections are "
+                f"decisions.apply returned the wrong state for partition {name}, whose assignment is "
+                f"[{', '.join(old.replicas)}]. In the last step, {command_text(command)}. In this test, "
+                f"min_insync is {rules.min_insync}, and unclean elections are "
                 f"{'allowed' if rules.unclean else 'disabled'}.",
                 required,
                 returned,

@@ -28,14 +28,18 @@ def _rejects(group: Coordinator, member: str, generation: int, when: str, *allow
     """Send a commit, which must get one of the ``allowed`` errors and must not change the committed offset."""
     before = group.committed()
     errors = [reply.error for reply in group.commit(member, generation, 6)]
-    sent = f"Consumer {member} committed an offset (its read position) {when}."
+    sent = f"an offset commit that consumer {member} sent {when}"
     require(
         errors and set(errors) <= set(allowed),
-        f"{sent} The coordinator did not reject it with the right error. The partition may have a new owner.",
+        f"The coordinator did not reply with the right error to {sent}. The partition may have a new owner.",
         f"the error {' or '.join(allowed)}",
         replies(errors),
     )
-    expect_offset(group.committed(), before, f"{sent} The coordinator rejected it, but stored it.")
+    expect_offset(
+        group.committed(),
+        before,
+        f"The coordinator rejected {sent}, but the committed offset changed.",
+    )
 
 
 def zombie(solution: Solution) -> None:
@@ -106,8 +110,8 @@ def echo(solution: Solution) -> None:
     expect_offset(
         other.committed(),
         8,
-        "The coordinator acknowledged a commit of offset 8 and then failed over. The new coordinator did "
-        "not return that offset.",
+        "After a failover, the new coordinator did not return offset 8, whose commit the old "
+        "coordinator had acknowledged.",
     )
     other.commit("a-1", generation, 5, 20)
     expect_offset(
@@ -133,8 +137,8 @@ def overtaken_on_the_way(solution: Solution) -> None:
         expect_offset(
             group.committed(),
             8,
-            "A consumer's older offset commit arrived while its newer commit was still being written to "
-            "the coordinator's log. The older commit overwrote the newer one.",
+            "An older offset commit overwrote a newer one. "
+            "It arrived while the newer commit was still being written to the coordinator's log.",
         )
 
 
@@ -152,9 +156,8 @@ def overtaken_in_part(solution: Solution) -> None:
         offsets = group.committed(P0), group.committed(P1)
         require(
             offsets == (5, 8),
-            f"A consumer committed offset 8 for partition {P1}. Then an older, delayed commit from that "
-            f"consumer arrived, with offset 5 for {P0} and offset 3 for {P1}. The coordinator must apply "
-            f"the delayed commit only to {P0}, which has no newer commit.",
+            f"The committed offsets are wrong after a commit of offset 8 for {P1}, and then an older, "
+            f"delayed commit of offset 5 for {P0} and offset 3 for {P1}.",
             f"offset 5 for {P0}, offset 8 for {P1}",
             f"offset {offsets[0]} for {P0}, offset {offsets[1]} for {P1}",
         )

@@ -282,8 +282,7 @@ def tools(solution: Solution) -> None:
     expect(
         unknown.state,
         "Dead",
-        "An admin tool asked about a group that does not exist (DescribeGroup). The coordinator must "
-        "report its state as 'Dead', but it did not.",
+        "The coordinator reported the wrong state for a group that does not exist (DescribeGroup).",
     )
     generation = group.gather("a-1", "b-1")
     group.commit("a-1", generation, 5)
@@ -291,8 +290,7 @@ def tools(solution: Solution) -> None:
     (found,) = group.sent_to("tool", GroupsListed, 2)
     require(
         [(g.group, g.state) for g in found.groups] == [("g", "Stable")],
-        "An admin tool asked for all groups (ListGroups). The coordinator did not list exactly the one "
-        "existing group, with its state.",
+        "The coordinator's reply to ListGroups does not list exactly the one existing group, with its state.",
         "group 'g' in state Stable",
         ", ".join(f"group {g.group!r} in state {g.state}" for g in found.groups) or "no groups",
     )
@@ -300,8 +298,8 @@ def tools(solution: Solution) -> None:
     (fetched,) = group.sent_to("tool", OffsetsFetched, 4)
     require(
         fetched.positions == (Position(P0, 5),),
-        "An admin tool asked for all of a group's committed offsets (an OffsetFetch request with no "
-        "partitions). The coordinator's reply did not list exactly those offsets.",
+        "The coordinator did not list exactly the group's committed offsets. "
+        "An OffsetFetch request with no partitions asks for all of them.",
         f"offset 5 for {P0}",
         _offsets(fetched.positions),
     )
@@ -312,8 +310,8 @@ def tools(solution: Solution) -> None:
         (described.state, described.generation) == ("Stable", generation)
         and shares == {"a-1": ("a", (P0,)), "b-1": ("b", (P1,))}
         and [(p.partition, p.offset) for p in described.positions] == [(P0, 5)],
-        "An admin tool asked about a stable group (DescribeGroup). The state, generation, members or "
-        "offsets in the reply differ from those of the group.",
+        "The coordinator reported the wrong state, generation, members or offsets for a stable group "
+        "(DescribeGroup).",
         f"state Stable; generation {generation}; a-1 at address a with {P0}; b-1 at address b with {P1}; "
         f"offset 5 for {P0}",
         _description(described),
@@ -325,8 +323,8 @@ def tools(solution: Solution) -> None:
     expect(
         states,
         ["Empty"],
-        "An admin tool asked about a group whose members had all left (DescribeGroup). The coordinator must "
-        "report its state as 'Empty', but it did not.",
+        "The coordinator did not report the state 'Empty' for a group whose members had all left "
+        "(DescribeGroup).",
     )
     group = Coordinator(solution)
     _a_tool_sets_an_offset(group, "that has never had members")

@@ -96,8 +96,8 @@ def leaves_in_a_rebalance(solution: Solution) -> None:
     group.advance(SLACK)
     require(
         group.joined("b-1").generation > old,
-        "During a rebalance, the coordinator was waiting only for consumer a-1, which then left the "
-        "group. The coordinator must then complete the rebalance, but it did not.",
+        "The coordinator did not complete a rebalance after consumer a-1, the only member that it "
+        "was waiting for, had left the group.",
         "a completed rebalance",
         f"no completed rebalance after {SLACK // MS} ms",
     )
@@ -116,8 +116,8 @@ def leader_dies(solution: Solution) -> None:
     got = [s for s in group.sent_to(other, Synced) if not s.error]
     require(
         got,
-        "The consumer that leads the group crashed before it sent the partition assignment. The "
-        "remaining consumer rejoined but never received any assignment.",
+        "The coordinator sent no assignment to the remaining consumer, which rejoined after the "
+        "group's leader had crashed without sending one.",
         "an assignment",
         "no assignment",
     )
@@ -156,8 +156,8 @@ def does_not_come(solution: Solution) -> None:
         group.beat("a-1", old)
     require(
         group.joined("b-1").generation > old,
-        "Consumer a-1 did not rejoin within the 400 ms that it is allowed during a rebalance. The "
-        "coordinator must then continue without it, but it kept waiting.",
+        "The coordinator did not complete a rebalance without consumer a-1, which had not rejoined "
+        "within the 400 ms that it is allowed.",
         "a completed rebalance after 400 ms",
         "no completed rebalance even 140 ms after that deadline",
     )
@@ -165,8 +165,8 @@ def does_not_come(solution: Solution) -> None:
     members = [m.member for m in new.members]
     require(
         (new.leader, members) == ("b-1", ["b-1"]),
-        "Consumer a-1 did not rejoin in time, so consumer b-1 must become the group's leader and only "
-        "member. The coordinator's reply to b-1 named a different leader or member list.",
+        "The coordinator's reply to consumer b-1 names the wrong leader or members. "
+        "Consumer a-1 did not rejoin in time, so only b-1 remains.",
         "leader b-1; members: b-1",
         f"leader {new.leader}; members: {', '.join(members) or 'none'}",
     )
@@ -209,9 +209,8 @@ def the_answer_is_lost(solution: Solution) -> None:
     group.advance(SOON)
     require(
         group.joined("c-1").generation > old if group.sent_to("c-1", Joined) else False,
-        "Consumer a-1 repeated its JoinGroup request because the reply was lost, and by then a new "
-        "rebalance had begun. The coordinator must count the repeated request as joining that rebalance, "
-        "but the rebalance did not complete.",
+        "The coordinator did not complete a rebalance. "
+        "Consumer a-1 repeated an earlier JoinGroup, whose reply was lost, and that must count as joining.",
         "a completed rebalance that includes a-1",
         "no completed rebalance",
     )
@@ -327,9 +326,8 @@ def says_what_it_was_told(solution: Solution) -> None:
     reported = dict.fromkeys(("a-1", "b-1"), tuple(now.values()))
     require(
         forwarded == reported,
-        "Consumers a-1 and b-1 rejoined the group and reported their topics, their partitions, and the "
-        "assignment round (generation) in which they got those partitions. The coordinator must forward "
-        "these reports unchanged to the consumer that leads the group, but it did not.",
+        "The coordinator did not forward the topics, partitions and generations that consumers a-1 "
+        "and b-1 reported to the group's leader unchanged.",
         _reports(reported),
         _reports(forwarded),
     )
@@ -352,9 +350,8 @@ def rejects_another_assignor(solution: Solution) -> None:
             errors = [answer.error for answer in group.sent_to("b-1", Joined)]
             require(
                 set(errors) == {INCONSISTENT_PROTOCOL},
-                f"Consumer b-1 asked to join with the assignor (assignment strategy) '{assignor}', but "
-                "the group uses 'range'. All members must use the same assignor, but the coordinator did "
-                f"not reject b-1 for that reason. At that time, the group {state}.",
+                "The coordinator did not reply with the right error when b-1 asked to join with the assignor "
+                f"'{assignor}'. The group used 'range' and {state}.",
                 f"the error {INCONSISTENT_PROTOCOL}",
                 replies(errors),
             )

@@ -61,8 +61,12 @@ def executes_once(solution: Solution) -> None:
         result = apply(state, command)
         expect(state.items.get("k"), value, f"Key 'k' has the wrong value after {case}: {command}.")
         if command is second:
-            expect(result, "a", f"apply must return the result of {second}.")
-    expect(apply(state, second), "a", f"A retry of {second} must get the stored result.")
+            expect(result, "a", f"apply returned the wrong result for {second}.")
+    expect(
+        apply(state, second),
+        "a",
+        f"apply returned the wrong result for a retry of {second}. A retry must get the stored result.",
+    )
 
 
 def finds_results(solution: Solution) -> None:

@@ -57,18 +57,22 @@ class _Server(FollowerBench):
         kind = type(wanted)
         self.wait_until(
             lambda: self.said(kind, to="s2") and self.said(kind, to="s3"),
-            f"Server s1 must send {kind.__name__} to s2 and s3 {when}.",
+            f"Server s1 did not send {kind.__name__} to both s2 and s3 {when}.",
         )
         expect(self.said(kind)[0], wanted, f"A new server's first {kind.__name__} is wrong.")
 
-    def require_reply(self, request: Message, sender: str, wanted: Message, why: str) -> None:
+    def require_reply(self, request: Message, sender: str, wanted: Message, rule: str) -> None:
         start = len(self.effects)
         self.deliver(request, sender)
         self.wait_until(
             lambda: sent(self.effects[start:], type(wanted), to=sender),
             f"Server s1 did not reply to {type(request).__name__} with {type(wanted).__name__}.",
         )
-        expect(sent(self.effects[start:], type(wanted), to=sender)[-1], wanted, why)
+        expect(
+            sent(self.effects[start:], type(wanted), to=sender)[-1],
+            wanted,
+            f"Server s1 sent the wrong {type(wanted).__name__}. {rule}",
+        )
 
 
 def asks_for_pre_votes(solution: Solution) -> None:
@@ -77,9 +81,13 @@ def asks_for_pre_votes(solution: Solution) -> None:
     count = len(server.said(q.PreVote))
     server.wait_until(
         lambda: len(server.said(q.PreVote)) > count,
-        "Server s1 got no reply to its PreVote, so it must time out and ask again.",
+        "Server s1 did not ask again when its PreVote got no reply. It must ask after each election timeout.",
     )
-    expect(server.status.term, 0, "Asking for pre-votes must not change the server's term.")
+    expect(
+        server.status.term,
+        0,
+        "Server s1 has the wrong term after asking for pre-votes, which must not change the term.",
+    )
 
 
 def times_out_randomly(solution: Solution) -> None:
@@ -104,22 +112,34 @@ def votes(solution: Solution) -> None:
         server.require_reply(q.RequestVote(term, 0, 0), sender, wanted, why)
     replies = sent(server.deliver(q.RequestVote(1, 0, 0), "s3"), q.VoteReply)
     for reply in replies[-1:]:
-        expect(reply, q.VoteReply(2, False), "A server in term 2 must reject a request of term 1.")
+        expect(
+            reply,
+            q.VoteReply(2, False),
+            "Server s1 sent the wrong VoteReply. In term 2, it must reject a request of term 1.",
+        )
 
 
 def campaigns(solution: Solution) -> None:
     server = _Server(solution, q.PreVote)
     server.require_broadcast(q.RequestVote(1, 0, 0), "after both have granted their pre-votes")
-    expect(server.status.role, "candidate", "A server that asks for votes must be a candidate.")
+    expect(server.status.role, "candidate", "Server s1 has the wrong role while it asks for votes.")
 
 
 def learns_from_a_denial(solution: Solution) -> None:
     server = _Server(solution)
     server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
     server.deliver(q.PreVoteReply(0, 1, False), "s2")
-    expect(server.status.term, 0, "A denied pre-vote must not start a new term.")
+    expect(
+        server.status.term,
+        0,
+        "Server s1 has the wrong term after a denied pre-vote, which must not start a new term.",
+    )
     server.deliver(q.PreVoteReply(5, 1, False), "s3")
-    expect(server.status.term, 5, "A server must adopt the newer term of a PreVoteReply.")
+    expect(
+        server.status.term,
+        5,
+        "Server s1 has the wrong term after a PreVoteReply of term 5. It must adopt a newer term.",
+    )
 
 
 def follows(solution: Solution) -> None:
@@ -127,7 +147,11 @@ def follows(solution: Solution) -> None:
     server.wait_until(lambda: server.said(q.RequestVote), "Server s1 did not become a candidate.")
     why = "A candidate must follow a server that has won the same term."
     server.require_reply(q.AppendEntries(1, 0, 0, (), 0), "s2", q.AppendReply(1, True, 0), why)
-    expect((server.status.role, server.status.leader), ("follower", "s2"), why)
+    expect(
+        (server.status.role, server.status.leader),
+        ("follower", "s2"),
+        f"Server s1 has the wrong role or leader. {why}",
+    )
 
 
 def wins(solution: Solution) -> None:
@@ -149,7 +173,7 @@ def wins_alone(solution: Solution) -> None:
     server = _Server(solution, members=MEMBERS[:1])
     server.wait_until(
         lambda: server.status.role == "leader",
-        "The only server of a cluster must become the leader without any reply.",
+        "The only server of a cluster did not become the leader. It must not wait for any reply.",
     )
 
 
@@ -160,26 +184,47 @@ def stores_and_applies(solution: Solution) -> None:
     server.require_reply(
         q.AppendEntries(1, 0, 0, entries[:2], 0, 7), "s2", q.AppendReply(1, True, 2, 7), why
     )
-    expect(server.status.state.items, {}, "A follower must not apply uncommitted entries.")
+    expect(
+        server.status.state.items,
+        {},
+        "The follower's state machine has items, although no entry is committed. "
+        "It must apply only committed entries.",
+    )
     server.require_reply(
         q.AppendEntries(1, 1, 1, entries[1:], 2, 8), "s2", q.AppendReply(1, True, 3, 8), why
     )
     expect(
         server.status.last_index,
         3,
-        "The follower received entries 1 and 2, and then 2 and 3. Its last index is wrong.",
+        "The follower's log has the wrong last index after it received entries 1 and 2, and then 2 and 3.",
     )
     for _ in range(10):
         server.advance(server.config.heartbeat)
         server.deliver(q.AppendEntries(1, 3, 1, (), 2, 8), "s2")
-    why = "The leader's commit index is 2, so the follower must apply exactly two entries."
-    expect(server.status.applied, 2, why)
-    expect(server.status.state.items, {"k": "a"}, why)
+    why = "The leader's commit index is 2, so it must apply exactly two entries."
+    expect(server.status.applied, 2, f"The follower has the wrong applied index. {why}")
+    expect(
+        server.status.state.items,
+        {"k": "a"},
+        f"The follower's state machine has the wrong items. {why}",
+    )
     server.deliver(q.AppendEntries(1, 0, 0, entries[:2], 0, 7), "s2")
-    expect(server.status.commit, 2, "A delayed request must not lower the commit index.")
+    status = server.status
+    expect(
+        status.commit,
+        2,
+        "After a delayed request, the follower has the wrong commit index. It must never decrease.",
+    )
+    if status.last_index == 3:
+        why = "After a restart, the follower's log has the wrong last index. It must persist acknowledged entries."
+    else:
+        why = (
+            "After a delayed request, the follower's log has the wrong last index. "
+            "It must keep the entries that it has acknowledged."
+        )
     server.crash()
     server.start()
-    expect(server.status.last_index, 3, "A follower must persist the entries that it acknowledges.")
+    expect(server.status.last_index, 3, why)
 
 
 def serves_alone(solution: Solution) -> None:
@@ -189,10 +234,14 @@ def serves_alone(solution: Solution) -> None:
     )
     server.wait_until(
         lambda: server.status.commit,
-        "The only server of a cluster must commit its no-op without any reply.",
+        "The only server of a cluster did not commit its no-op. It must not wait for any reply.",
     )
     for command, wanted, why in (
-        (_WRITES[0], q.Reply("alice", 1, None), "The reply to a write is wrong."),
+        (
+            _WRITES[0],
+            q.Reply("alice", 1, None),
+            "A reply to a write must have the command's session, number and result.",
+        ),
         (_WRITES[1], q.Reply("alice", 2, "a"), "The reply must have the command's result."),
         (_WRITES[1], q.Reply("alice", 2, "a"), "A retry must get the stored result."),
     ):
@@ -202,4 +251,4 @@ def serves_alone(solution: Solution) -> None:
 def starts_empty(solution: Solution) -> None:
     status = _Server(solution).status
     expect(status.term, 0, "A new server has the wrong term.")
-    expect(status.state, q.State(), "A new server's state machine must be empty.")
+    expect(status.state, q.State(), "A new server's state machine is not an empty State.")

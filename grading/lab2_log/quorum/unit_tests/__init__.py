@@ -63,8 +63,8 @@ def files_stay_small(solution: Solution) -> None:
     status: Status = server.node.probe()
     require(
         status.last_index == ROUNDS,
-        f"Server s1 acknowledged {ROUNDS} log entries and restarted from its snapshot. Its log then no "
-        f"longer ended at entry {ROUNDS}.",
+        "After a restart from its snapshot, the log of server s1 has the wrong last index. "
+        f"The server had acknowledged {ROUNDS} entries.",
         f"last entry {ROUNDS}",
         f"last entry {status.last_index}",
     )
@@ -142,8 +142,7 @@ def a_follower_names_its_leader(solution: Solution) -> None:
     told = sent(server.deliver(request, "c1"), NotLeader)
     if not told or told[0].leader != "s2":
         raise Wrong(
-            "Server s1 follows leader s2 and received a request from a client. It must redirect the "
-            "client to s2, but it did not.",
+            "Follower s1 did not redirect a client's request to its leader, s2.",
             "a NotLeader reply that names s2",
             f"a NotLeader reply that names {told[0].leader or 'no leader'}"
             if told
@@ -158,8 +157,8 @@ def a_change_is_answered(solution: Solution) -> None:
         messages = leader.ask(operation)
         if not any(isinstance(m, Reply) and m.seq == leader.seq for m in messages):
             raise Wrong(
-                f"A client requested the membership change {operation}, and all servers stored it. The "
-                "leader never replied to the client.",
+                f"The leader never replied to the client that requested the membership change {operation}, "
+                "although all servers stored it.",
                 "a Reply message",
                 _kinds(messages),
             )
@@ -173,9 +172,8 @@ def changes_nothing(solution: Solution) -> None:
         for index, entry in leader.entries.items():
             if entry.members is not None:
                 raise Wrong(
-                    f"A client requested {operation}, but the cluster already has the requested "
-                    f"members. The leader's log entry {index} for this request must therefore "
-                    "not contain a new list of members, but it does.",
+                    f"The leader's log entry {index} for {operation} has a new list of members, although the "
+                    "cluster already has the requested members.",
                     "an entry whose `members` field is None",
                     f"an entry with the members [{', '.join(entry.members)}]",
                 )
@@ -189,8 +187,8 @@ def somebody_is_left(solution: Solution) -> None:
     status: Status = leader.node.probe()
     if status.members != MEMBERS[:1] or status.role != "leader":
         raise Wrong(
-            "Server s1, the only member of the cluster, was asked to remove itself. It must ignore that "
-            "request, but its role or its list of members changed.",
+            "Server s1, the only member of the cluster, changed its role or its members when it was "
+            "asked to remove itself. It must ignore that request.",
             "s1 as leader, with members: s1",
             f"s1 as {status.role}, with members: {', '.join(status.members) or 'none'}",
         )
@@ -243,8 +241,8 @@ def duplicate_rejections_are_ignored(solution: Solution) -> None:
     resent = len(sent(effects, AppendEntries, to="s2"))
     require(
         resent <= most,
-        f"Follower s2 had acknowledged the whole log when the network delivered {copies} copies of an old "
-        f"rejection from s2. The leader responded with {resent} AppendEntries, although s2 lacked nothing.",
+        f"The leader sent {resent} AppendEntries for {copies} copies of an old rejection from "
+        "follower s2, although s2 had acknowledged the whole log.",
         f"at most {most} AppendEntries",
         f"{resent} AppendEntries",
     )

@@ -104,9 +104,9 @@ def leader_repairs_every_log(solution: Solution) -> None:
                 logs = {name: tuple(e.term for e in each.log) for name, each in followers.items()}
                 name = min(logs, key=lambda n: (last_of(logs[n]), followers[n].last_commit))
                 raise Wrong(
-                    f"Server s1 became leader with the log {_shown(own)}, when {name} had the log "
-                    f"{_shown(other)} (each entry is shown by its term). Follower {name} had not caught up "
-                    f"{CAUGHT_UP // MS} ms later.",
+                    f"Follower {name} had not caught up {CAUGHT_UP // MS} ms after s1 became leader. The leader "
+                    f"began with the log {_shown(own)}, and {name} with {_shown(other)} (each entry is shown by "
+                    "its term).",
                     f"the leader's log with its no-op, and commit index {len(own) + 1}",
                     f"the log {_shown(logs[name])}, and commit index {followers[name].last_commit}",
                 )

@@ -52,8 +52,8 @@ def keeps_campaigning(solution: Solution) -> None:
         while server.time < LONG_OUTAGE:
             require(
                 sent(server.advance(SILENT), PreVote),
-                f"All requests of s1 for {lost} were lost. After {server.time // MS:,} ms, it had not asked for "
-                f"pre-votes for {SILENT // MS} ms. It must ask again after each election timeout.",
+                f"After {server.time // MS:,} ms in which all its requests for {lost} were lost, s1 had sent "
+                f"no PreVote for {SILENT // MS} ms. It must ask again after each election timeout.",
                 "a PreVote",
                 "no PreVote",
             )
@@ -91,9 +91,9 @@ def busy_leader_repairs_a_follower(solution: Solution) -> None:
             leader.write(next(numbers), 20 * MS)
         require(
             follower.last_commit >= due,
-            f"The link between leader s1 and follower s3 lost all {lost} for {(ended - began) // MS:,} ms. "
-            f"Follower s3 had not caught up {CAUGHT_UP // MS:,} ms later, while a client kept writing every 20 ms. "
-            "The leader must retransmit entries that are not acknowledged, even if it is never idle.",
+            f"Follower s3 had not caught up {CAUGHT_UP // MS:,} ms after its link to leader s1 had lost "
+            f"all {lost} for {(ended - began) // MS:,} ms. The leader must retransmit unacknowledged "
+            "entries, even while a client keeps writing.",
             f"a commit index of at least {due} on s3",
             f"a commit index of {follower.last_commit}",
         )
@@ -148,8 +148,9 @@ def deposed_leader_redirects(solution: Solution) -> None:
             own = [reply for reply in replies if (reply.session, reply.seq) == (session, seq)]
             require(
                 own and all(isinstance(reply, NotLeader) for reply in own),
-                f"Leader s1 stepped down because of {cause}, and the next leader replaced the entry for command "
-                f"{seq} of session {session!r}. Server s1 must redirect client {client}, which waits for that command.",
+                f"Server s1 did not redirect client {client}, which waits for command {seq} of session "
+                f"{session!r}. It had stepped down because of {cause}, and the next leader replaced that "
+                "entry.",
                 "a NotLeader reply",
                 own[-1] if own else "no reply",
             )

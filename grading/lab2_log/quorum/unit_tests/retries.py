@@ -94,7 +94,8 @@ class _Server(FollowerBench):
         self.crash()
         self.start()
         why = (
-            f"Follower s1 acknowledged {last_index} entries and restarted. Its last index is wrong."
+            "After a restart, the log of follower s1 has the wrong last index. "
+            f"It had acknowledged {last_index} entries."
         )
         expect(self.status.last_index, last_index, why)
 
@@ -133,8 +134,8 @@ def _check(server: _Server, log: tuple[Entry, ...], cases: Sequence[History], di
         value, _ = case.outcome()
         if items.get(case.key) != value:
             raise Wrong(
-                f"Server s1 {did} these entries: {case}. Key {case.key!r} then had the wrong value. A command "
-                "must be executed only if its number is higher than its session's latest.",
+                f"Key {case.key!r} has the wrong value after server s1 {did} these entries: {case}. "
+                "A command must be executed only if its number is higher than its session's latest.",
                 value_words(value),
                 value_words(items.get(case.key)),
             )
@@ -145,8 +146,8 @@ def _check(server: _Server, log: tuple[Entry, ...], cases: Sequence[History], di
         # Other promises report a server that does not lead, or does not reply.
         if results.get(case.retried.session, result) != result:
             raise Wrong(
-                f"Server s1 {did} these entries: {case}. As leader, it then gave the wrong result for a retry of "
-                f"{case.retried.operation!r}. A retry of a session's latest command must get the stored result.",
+                f"Leader s1 gave the wrong result for a retry of {case.retried.operation!r} after it {did} "
+                f"these entries: {case}. A retry of a session's latest command must get the stored result.",
                 repr(result),
                 repr(results[case.retried.session]),
             )

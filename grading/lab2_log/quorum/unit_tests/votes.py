@@ -77,8 +77,9 @@ def compares_long_logs(solution: Solution) -> None:
     for term, (last_term, last_index, is_due) in enumerate(claims, TERM):
         require(
             _grants(server, RequestVote(term, last_index, last_term), "s2") == is_due,
-            f"The log of s1 ends with entry 120 of term 9. It {'did not vote' if is_due else 'voted'} for the first "
-            f"candidate of a new term, whose log ends with entry {last_index} of term {last_term}.",
+            f"Server s1 {'did not vote' if is_due else 'voted'} for the first candidate of a new term, "
+            f"whose log ends with entry {last_index} of term {last_term}. Its own log ends with entry 120 "
+            "of term 9.",
             "a granted vote" if is_due else "a denied vote",
             "no granted vote" if is_due else "a granted vote",
         )
@@ -123,8 +124,8 @@ def vote_in_a_known_term_is_saved(solution: Solution) -> None:
         _restart(server)
         require(
             not _grants(server, REQUEST, "s3"),
-            f"Server s1 learned of term {TERM} from {name}, voted for s2 in that term, and restarted. It then voted "
-            "for s3 in the same term.",
+            f"Server s1 voted for both s2 and s3 in term {TERM}. "
+            f"It had learned of that term from {name}, and restarted between the votes.",
             "a denied vote for s3",
             "a granted vote for s3",
         )
@@ -146,8 +147,8 @@ def every_save_keeps_the_vote(solution: Solution) -> None:
         _restart(server)
         require(
             not _grants(server, REQUEST, "s3"),
-            f"Server s1 voted for s2 in term {TERM}, {', '.join(names)}, and restarted. It then voted for s3 in the "
-            "same term.",
+            f"Server s1 voted for both s2 and s3 in term {TERM}. "
+            f"Between the votes, it {', '.join(names)}, and restarted.",
             "a denied vote for s3",
             "a granted vote for s3",
         )

@@ -45,7 +45,8 @@ def keeps_the_newest_state(solution: Solution) -> None:
         expect(
             broker.view().isr,
             ("b1", "b2"),
-            "A broker must use the ISR of the announcement with the highest version.",
+            "After a LeaderAndIsr, the broker has the wrong ISR. "
+            "It must use the announcement with the highest version.",
         )
 
 
@@ -60,5 +61,6 @@ def names_its_last_epoch(solution: Solution) -> None:
     expect(
         request.last_epoch if isinstance(request, Fetch) else request and request.epoch,
         3,
-        "A follower's first request to a new leader must name the epoch of the follower's last batch.",
+        "A follower's first request to a new leader is missing or names the wrong epoch. "
+        "It must name the epoch of the follower's last batch.",
     )

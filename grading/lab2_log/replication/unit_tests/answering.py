@@ -38,9 +38,8 @@ def each_in_its_time(solution: Solution) -> None:
     late, soon = broker.poll("late", 0, 600 * MS), broker.poll("soon", 0, 200 * MS)
     broker.wait(200 * MS + PROMPT)
     why = (
-        "Two fetches were waiting at broker b1 for new records, the first for up to 600 ms and the "
-        "second for up to 200 ms. The test waited 350 ms (200 ms plus a tolerance of 150 ms). By then, "
-        "b1 had to reply to the second fetch, but not to the first."
+        "Broker b1 replied at the wrong time to one of two waiting fetches. "
+        "After 350 ms, the second (max_wait 200 ms) must have a reply, but not the first (600 ms)."
     )
     broker.require(
         broker.answer(soon) is not None,
@@ -153,8 +152,8 @@ def times_of_the_committed(solution: Solution) -> None:
         found = [m.offset for m in broker.said(ListedOffset)]
         got = " and ".join(f"offset {n}" for n in found) or "no reply"
         why = (
-            f"A consumer asked leader b1 for the offset of the first committed record and got {got}. The "
-            f"log's only record {story}."
+            "Leader b1 did not give a consumer the right offset for the first committed record. "
+            f"The log's only record {story}."
         )
         broker.require(set(found) == {offset}, why, f"offset {offset}", got)
 
@@ -193,8 +192,8 @@ def told_that_it_is_over(solution: Solution) -> None:
         got = reply_text(answer)
         broker.require(
             answer is not None and answer.error != NONE,
-            f"Broker b1 lost its leadership while {who} was waiting there. It had to reply with an error "
-            "within the request's 300 ms timeout, so that the client can try the new leader.",
+            f"Broker b1 lost its leadership while {who} was waiting there, but sent no error reply within "
+            "the request's 300 ms timeout.",
             "an error reply within 300 ms",
             got,
         )

@@ -400,8 +400,7 @@ def behind_and_ahead(solution: Solution) -> None:
             answer = broker.answer(asked)
             got = "no reply" if answer is None else answer.error or "no error"
             why = (
-                "Broker b1, the leader in epoch (term) 2, received a follower's request that carried the "
-                f"{'older' if epoch < 2 else 'newer'} epoch {epoch}. It had to reject the request with "
-                f"the error {error}, but it sent {reply_text(answer)}."
+                "Broker b1, the leader in epoch 2, did not reply with the right error to a follower's "
+                f"request that carried the {'older' if epoch < 2 else 'newer'} epoch {epoch}."
             )
             broker.require(got == error, why, f"the error {error}", reply_text(answer))

@@ -68,9 +68,8 @@ def has_what_it_says(solution: Solution) -> None:
     broker.wait(PROMPT)
     end = broker.view().end
     why = (
-        f"Follower b2 sent a fetch for offset {said}, which tells the leader that b2 has all earlier "
-        "records on disk. It then lost some of those records in a power failure. A follower must sync "
-        "records before it fetches past them."
+        f"Follower b2 lost records below offset {said} in a power failure, after it had sent a fetch "
+        "for that offset. It must sync records before it fetches past them."
     )
     broker.require(end >= said, why, f"log end offset {said}", f"log end offset {end}")
 

@@ -79,8 +79,8 @@ def _require_retries(broker: Broker) -> None:
     since = first_silence(broker, broker.advance, (Fetch, OffsetForEpoch), "b1", IN_TIME)
     broker.require(
         since is None,
-        f"Follower b2 got no replies from leader b1. After {(since or 0) // MS} ms, it sent no request for "
-        "over 1.5 s, so it could not catch up in time if the network healed then.",
+        f"After {(since or 0) // MS} ms without a reply from leader b1, follower b2 sent no request "
+        "for over 1.5 s. It must keep trying, because the network may heal.",
         "a request at least every 1.5 s",
         "no request for over 1.5 s",
     )

@@ -121,8 +121,8 @@ class LogOracle:
         if not codec.is_sound(request.records):
             if answer.error != CORRUPT_MESSAGE:
                 raise Wrong(
-                    "A producer sent a batch whose CRC checksum does not match its bytes. The broker did "
-                    "not reject the batch as corrupt.",
+                    "The broker did not reject a producer's batch as corrupt, although its CRC checksum does not "
+                    "match its bytes.",
                     f"the error {CORRUPT_MESSAGE}",
                     f"the error {answer.error}"
                     if answer.error
@@ -451,9 +451,8 @@ class LogOracle:
         )
         if first >= 0 and answer.offset != first and not is_gone:
             raise Wrong(
-                f"A consumer asked for the first record with a timestamp of {request.timestamp} or later "
-                f"(a ListOffsets request). That record is at offset {first}, but the broker replied with "
-                f"offset {answer.offset}.",
+                "The broker replied with the wrong offset to a request (ListOffsets) for the first record "
+                f"with a timestamp of {request.timestamp} or later.",
                 f"offset {first}",
                 f"offset {answer.offset}",
                 code="LOG-S4",

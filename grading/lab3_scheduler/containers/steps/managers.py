@@ -38,7 +38,7 @@ class _Manager(ManagerBench):
         replies: list[p.Allocated] = sent(effects, p.Allocated, to=_MASTER)
         require(
             replies,
-            "The RM must reply to an Allocate, even with nothing to grant.",
+            "The RM did not reply to an Allocate. It must reply even with nothing to grant.",
             "Allocated",
             "no reply",
         )
@@ -46,27 +46,33 @@ class _Manager(ManagerBench):
         expect(
             f"number {reply.number}, epoch {reply.epoch}",
             f"number {number}, epoch 1",
-            "Allocated must carry the request's number and the RM's epoch.",
+            "The RM's Allocated has the wrong number or epoch. "
+            "It must carry the request's number and the RM's epoch.",
         )
         return reply
 
     def next_beat(self, running: tuple[int, ...] = (), *exits: p.Completed) -> p.NodeAnswer:
         self.advance(HEARTBEAT)
         reply = self.beat(running, *exits)
-        require(reply, "The RM must reply to a node's heartbeat.", "NodeAnswer", "no reply")
+        require(reply, "The RM did not reply to a node's heartbeat.", "NodeAnswer", "no reply")
         assert reply is not None
         return reply
 
     def fill_node(
-        self, rule: str = "The RM must grant requested containers that fit on a node."
+        self, rule: str = "It must grant requested containers that fit on a node."
     ) -> tuple[int, ...]:
         containers = tuple(self.get(_APP, 2))
         expect(
-            len(containers),
-            len(set(containers)),
+            words.counted(len(containers), "lease"),
+            words.counted(len(set(containers)), "lease"),
+            "The RM sent the same container's lease more than once. "
             "Each lease must appear in the reply to only one Allocate.",
         )
-        expect(words.counted(len(containers), "lease"), "2 leases", rule)
+        expect(
+            words.counted(len(containers), "lease"),
+            "2 leases",
+            f"The RM granted the wrong number of leases. {rule}",
+        )
         return containers
 
 
@@ -76,7 +82,7 @@ def _expect_confirmed(rm: ManagerBench, request: Message, sender: str, reply: Me
         expect(
             replies[0] if replies else "no reply",
             reply,
-            f"The RM must confirm a {kind} {type(request).__name__}.",
+            f"The RM's reply to a {kind} {type(request).__name__} is missing or wrong.",
         )
 
 
@@ -90,7 +96,11 @@ def admits_an_application(solution: Solution) -> None:
     _expect_confirmed(
         rm, p.RegisterMaster(_APP, "default"), _MASTER, p.MasterRegistered(_APP, 1, 1)
     )
-    expect(list(rm.node.probe().apps), [_APP], "The probe must list an admitted application.")
+    expect(
+        list(rm.node.probe().apps),
+        [_APP],
+        "The RM's probe lists the wrong applications. It must list an admitted application.",
+    )
 
 
 def accepts_asks(solution: Solution) -> None:
@@ -100,7 +110,8 @@ def accepts_asks(solution: Solution) -> None:
     expect(
         [(one.ask.label, one.code) for one in reply.denied],
         [("gpu", UNKNOWN_LABEL)],
-        "The queue may not use the label 'gpu'. The RM must deny that ask, and only that one.",
+        "The RM's denials, shown as (label, error), are wrong. "
+        "The queue may not use the label 'gpu', so the RM must deny that ask, and only that one.",
     )
 
 
@@ -115,17 +126,17 @@ def grants_leases(solution: Solution) -> None:
             expect(
                 (lease.app, lease.node, lease.life, lease.resources, lease.epoch),
                 (_APP, "node-1", 1, SMALL, 1),
-                "A lease must name its application, node, incarnation, size and epoch.",
+                "A lease has the wrong application, node, incarnation, size or epoch. They are shown in that order.",
             )
             require(
                 lease.expiry >= asked_at + 20 * SECOND,
-                "A lease must be valid for config.unused_lease (here 20 s) from its grant.",
+                "A lease expires too early. It must be valid for config.unused_lease (here 20 s) from its grant.",
                 f"an expiry of at least {asked_at + 20 * SECOND}",
-                lease.expiry,
+                f"an expiry of {lease.expiry}",
             )
             require(
                 signed.mac == hmac_sha256(KEY, encode(lease)),
-                "The RM must sign each lease with config.key.",
+                "A lease has the wrong signature. The RM must sign each lease with config.key.",
                 "a valid signature",
                 "another signature",
             )
@@ -140,16 +151,16 @@ def frees_containers(solution: Solution) -> None:
         expect(
             words.containers(sorted(rm.next_beat((), *exits).noted)),
             words.containers(containers),
-            f"The RM must acknowledge a {kind} exit in `noted`.",
+            f"The RM listed the wrong containers in `noted`. It must acknowledge a {kind} exit.",
         )
-    rm.fill_node("Once a node has reported two exits, the RM must grant those resources again.")
+    rm.fill_node("Once a node has reported two exits, it must grant those resources again.")
     reported: set[p.Completed] = set()
     for reply in rm.said(p.Allocated):
         reported.update(reply.completed)
     expect(
         words.exits(sorted(reported, key=lambda one: one.container)),
         words.exits(exits),
-        "The RM must report each exit to the AM, in Allocated.",
+        "The RM did not report the right exits to the AM. It must report each exit in Allocated.",
     )
 
 
@@ -167,7 +178,11 @@ def subtracts_undelivered_grants(solution: Solution) -> None:
             rm.next_beat()
             asks = () if leases else (Ask(SMALL, priority=later_priority),)
             leases += rm.request(*asks).grants
-        expect(words.counted(len(leases), "lease"), "1 lease", rule)
+        expect(
+            words.counted(len(leases), "lease"),
+            "1 lease",
+            f"The RM granted the wrong number of leases. {rule}",
+        )
 
 
 def cancels_an_ask(solution: Solution) -> None:
@@ -179,7 +194,8 @@ def cancels_an_ask(solution: Solution) -> None:
     expect(
         words.counted(len(rm.request().grants), "lease"),
         "no leases",
-        "The RM must cancel an ask that the latest Allocate does not list.",
+        "The RM granted a lease for an ask that the latest Allocate does not list. "
+        "It must cancel such an ask.",
     )
 
 
@@ -189,9 +205,10 @@ def forgets_a_denied_ask(solution: Solution) -> None:
     expect(
         [one.code for one in rm.request().denied],
         [],
-        "The RM must not deny an ask that the latest Allocate does not list.",
+        "The RM denied an ask that the latest Allocate does not list. "
+        "The errors of its denials are shown below.",
     )
-    rm.fill_node("After it has denied an ask, the RM must still grant valid ones.")
+    rm.fill_node("After it has denied an ask, it must still grant valid ones.")
 
 
 def finishes_an_application(solution: Solution) -> None:
@@ -208,10 +225,11 @@ def kills_a_released_container(solution: Solution) -> None:
         expect(
             words.containers(rm.next_beat(containers).kill),
             words.containers(containers[:1]),
-            "Every NodeAnswer must list a released container in `kill`, until the node reports its exit.",
+            "A NodeAnswer lists the wrong containers in `kill`. "
+            "Each must list a released container until the node reports its exit.",
         )
         expect(
             words.counted(len(rm.allocate(_APP, 1)), "lease"),
             "no leases",
-            "The RM must not grant a container's resources again before the node reports its exit.",
+            "The RM granted a released container's resources again before the node had reported its exit.",
         )

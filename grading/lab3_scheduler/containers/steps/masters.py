@@ -30,14 +30,19 @@ class _Master(Bench):
         self.ticket, _ = self.call(p.RunApp(p.AppSpec(APP, tasks, "queue-1")))
         self.wait_for(
             lambda: self.said(p.RegisterMaster, to="rm"),
-            "RegisterMaster",
-            "An AM must register a new application with the RM.",
+            "RegisterMaster to the RM",
+            "It must register each new application.",
         )
 
     def wait_for(self, has_happened: Callable[[], object], what: str, rule: str) -> None:
         until = self.time + WAIT
         while not has_happened():
-            require(self.time < until, rule, what, f"none within {WAIT // MS} ms")
+            require(
+                self.time < until,
+                f"The AM did not send {what} in time. {rule}",
+                what,
+                f"none within {WAIT // MS} ms",
+            )
             self.advance(5 * MS)
 
     def next_request(self) -> p.Allocate:
@@ -45,7 +50,7 @@ class _Master(Bench):
         self.wait_for(
             lambda: any(one.number > self.answered for one in self.said(p.Allocate, to="rm")),
             f"Allocate number {self.answered + 1}",
-            "After each reply from the RM, an AM must send the next Allocate, even if it has no asks.",
+            "After each reply from the RM, it must send the next Allocate, even if it has no asks.",
         )
         request: p.Allocate = self.said(p.Allocate)[-1]
         return request
@@ -71,7 +76,7 @@ class _Master(Bench):
         self.wait_for(
             lambda: self.said(p.StartContainer, to="node-1"),
             "StartContainer to node-1",
-            "When a lease arrives, an AM must start a waiting task on the lease's node.",
+            "When a lease arrives, it must start a waiting task on the lease's node.",
         )
 
     def keeps_resending_start(self) -> bool:
@@ -85,25 +90,29 @@ def registers_and_asks(solution: Solution) -> None:
     expect(
         (first.app, first.queue),
         (APP, "queue-1"),
-        "RegisterMaster must name the application and its queue.",
+        "The AM's RegisterMaster names the wrong application or queue.",
     )
     master.wait_for(
         lambda: master.said(p.RegisterMaster)[1:],
         "a second RegisterMaster",
-        "An AM must repeat RegisterMaster until the RM replies.",
+        "It must repeat RegisterMaster until the RM replies.",
     )
     master.admit()
     expect(
         master.next_asks(),
         words.requests([Ask(SMALL, 2)]),
-        "An Allocate must list the asks for all waiting tasks.",
+        "The AM's Allocate has the wrong asks. It must list the asks for all waiting tasks.",
     )
     request = master.next_request()
-    expect(request.epoch, 1, "An Allocate must carry the epoch from MasterRegistered.")
+    expect(
+        request.epoch,
+        1,
+        "The AM's Allocate has the wrong epoch. It must carry the epoch from MasterRegistered.",
+    )
     master.wait_for(
         lambda: master.said(p.Allocate).count(request) > 1,
         f"a copy of Allocate number {request.number}",
-        "An AM must repeat an Allocate unchanged until the RM replies.",
+        "It must repeat an Allocate unchanged until the RM replies.",
     )
 
 
@@ -113,13 +122,14 @@ def starts_a_task(solution: Solution) -> None:
     expect(
         master.said(p.StartContainer)[0].task.name,
         "t2",
-        "A lease must go to the task whose data is on its node.",
+        "The AM started the wrong task. A lease must go to the task whose data is on its node.",
     )
     master.deliver(p.Started(LEASE.container), "node-1")
     expect(
         master.next_asks(),
         words.requests([Ask(SMALL, 1)]),
-        "An AM must stop asking for a task that has a lease.",
+        "The AM has the wrong asks after one of its two tasks has started. "
+        "It must ask only for tasks that have no lease.",
     )
 
 
@@ -129,12 +139,12 @@ def repeats_a_start(solution: Solution) -> None:
     master.wait_for(
         lambda: master.said(p.StartContainer)[1:],
         "a second StartContainer",
-        "An AM must repeat StartContainer until the node replies.",
+        "It must repeat StartContainer until the node replies.",
     )
     master.deliver(p.Started(LEASE.container), "node-1")
     require(
         not master.keeps_resending_start(),
-        "An AM must stop repeating StartContainer once the node has replied Started.",
+        "The AM kept repeating StartContainer after the node had replied Started.",
         "no more copies",
         "another StartContainer",
     )
@@ -147,8 +157,8 @@ def finishes(solution: Solution, replies: int = 1) -> None:
     master.answer(ended=p.Exit.DONE)
     master.wait_for(
         lambda: master.said(p.FinishMaster, to="rm"),
-        "FinishMaster",
-        "When all tasks are done, an AM must finish the application at the RM.",
+        "FinishMaster to the RM",
+        "It must finish the application when all tasks are done.",
     )
     for _ in range(replies):
         master.deliver(p.MasterFinished(APP), "rm")
@@ -156,7 +166,7 @@ def finishes(solution: Solution, replies: int = 1) -> None:
     expect(
         master.outcome(master.ticket),
         Ok(1),
-        "After MasterFinished, RunApp must return the number of tasks.",
+        "After MasterFinished, RunApp has no outcome or the wrong one. It must return the number of tasks.",
     )
 
 
@@ -174,7 +184,7 @@ def binds_a_lease_once(solution: Solution) -> None:
     expect(
         words.counted(len(tasks), "task"),
         "1 task",
-        "An AM must not start a second task with the lease in a duplicate Allocated.",
+        "The AM started a second task with the lease in a duplicate Allocated.",
     )
 
 
@@ -188,7 +198,7 @@ def retries_a_refused_task(solution: Solution) -> None:
     is_released = any(LEASE.container in one.releases for one in master.said(p.Allocate))
     require(
         is_released or not master.keeps_resending_start(),
-        "An AM must stop using a lease that the node has refused.",
+        "The AM kept sending StartContainer after the node had refused the lease.",
         "a release of the container",
         "another StartContainer",
     )
@@ -196,5 +206,5 @@ def retries_a_refused_task(solution: Solution) -> None:
     expect(
         master.next_asks(),
         words.requests([Ask(SMALL, 1)]),
-        "An AM must ask for one new container for a task whose start was refused.",
+        "The AM has the wrong asks after a node refused to start its task. It must ask for one new container.",
     )

@@ -16,12 +16,16 @@ from labs.lab3_scheduler.scheduling import Resources
 
 class _Node(NodeBench):
     def expect_start(self, lease: p.SignedLease, result: str, rule: str, task: str = "t1") -> None:
-        expect(words.start(self.launch(lease, p.Task(task))), words.start(result), rule)
+        expect(
+            words.start(self.launch(lease, p.Task(task))),
+            words.start(result),
+            f"The NM handled a StartContainer incorrectly. {rule}",
+        )
 
     def start_container(self, number: int) -> p.SignedLease:
         lease = self.lease(number)
         self.expect_start(
-            lease, "runs", "With a valid lease, an NM must run the task and reply Started."
+            lease, "runs", "With a valid lease, it must run the task and reply Started."
         )
         return lease
 
@@ -33,15 +37,16 @@ def registers(solution: Solution) -> None:
     requests = node.said(p.RegisterNode, to="rm")
     require(
         len(requests) >= 3,
-        "An NM must send RegisterNode once per config.heartbeat until the RM replies.",
+        "The NM sent the RM too few RegisterNode messages. "
+        "It must send one per config.heartbeat until the RM replies.",
         "at least 3 within 80 ms",
-        len(requests),
+        words.counted(len(requests), "message"),
     )
     last = requests[-1]
     expect(
         (last.capacity, last.rack, last.label),
         (Resources(2048, 2), "rack-1", "gpu"),
-        "RegisterNode must carry the capacity, rack and label from the NM's config.",
+        "The NM's RegisterNode has the wrong capacity, rack or label. They must come from its config.",
     )
     node.deliver(p.NodeRegistered(last.life, 1), "rm")
     node.advance(80 * MS)
@@ -49,14 +54,15 @@ def registers(solution: Solution) -> None:
     numbers = [beat.number for beat in beats]
     require(
         len(set(numbers)) >= 2 and numbers == sorted(numbers),
-        "A registered NM must send a NodeHeartbeat with the next number once per config.heartbeat.",
+        "The NM did not send heartbeats with increasing numbers. "
+        "Once registered, it must send one per config.heartbeat.",
         "increasing numbers, such as [1, 2, 3, 4]",
         numbers,
     )
     expect(
         f"life {beats[0].life}, epoch {beats[0].epoch}",
         f"life {last.life}, epoch 1",
-        "A heartbeat must carry the incarnation and the epoch from NodeRegistered.",
+        "The NM's heartbeat has the wrong incarnation or epoch. It must carry those from NodeRegistered.",
     )
 
 
@@ -67,35 +73,42 @@ def runs_a_task(solution: Solution) -> None:
     expect(
         words.containers(node.beat().running),
         "container 1.1",
-        "A heartbeat must list the running containers.",
+        "After a container started, the NM sent no heartbeat that lists exactly that container as running.",
     )
     expect(
         words.containers(node.node.probe().running),
         "container 1.1",
-        "The probe must list a running container.",
+        "The NM's probe lists the wrong containers as running.",
     )
     node.finish_job(node.jobs[0])
     expect_done(
-        node, lease, "When a task has finished, the next heartbeat must report the exit DONE."
+        node,
+        lease,
+        "After a task finished, the NM's next heartbeat did not report exactly its exit, DONE.",
     )
     node.answer()
-    expect_done(node, lease, "An NM must repeat an exit until the RM lists it in `noted`.")
+    expect_done(
+        node,
+        lease,
+        "The NM did not repeat an exit in its next heartbeat. "
+        "It must repeat the exit until the RM lists it in `noted`.",
+    )
     node.answer(noted=(container,))
     beat = node.beat()
     expect(
         words.containers(beat.running),
         "no containers",
-        "A heartbeat must not list an ended container as running.",
+        "The NM's heartbeat lists a container as running, although its only container has ended.",
     )
     expect(
         words.exits(beat.completed),
         "no ended containers",
-        "An NM must stop reporting an exit that the RM has listed in `noted`.",
+        "The NM still reports an exit, although the RM has listed its only exit in `noted`.",
     )
     expect(
         words.containers(node.node.probe().untold),
         "no containers",
-        "The probe must not list an acknowledged exit.",
+        "The NM's probe still lists a container in `untold`, although the RM has acknowledged its only exit.",
     )
 
 
@@ -103,7 +116,7 @@ def refuses_a_forged_lease(solution: Solution) -> None:
     node = _Node(solution)
     lease = node.lease(1)
     node.expect_start(
-        structs.replace(lease, mac=bytes(32)), p.BAD_SIGNATURE, "An NM must refuse a forged lease."
+        structs.replace(lease, mac=bytes(32)), p.BAD_SIGNATURE, "It must refuse a forged lease."
     )
     node.expect_start(
         lease, "runs", "A forged lease must not affect the container whose ID it carries."
@@ -116,16 +129,16 @@ def starts_once(solution: Solution) -> None:
     node.expect_start(
         lease,
         "Started",
-        "A duplicate StartContainer must get the reply Started, and start nothing.",
+        "A duplicate must get the reply Started, and start nothing.",
     )
-    node.expect_start(lease, p.USED, "An NM must refuse a used lease with a different task.", "t2")
+    node.expect_start(lease, p.USED, "It must refuse a used lease with a different task.", "t2")
     node.finish_job(node.jobs[0])
     node.beat()
     node.answer(noted=(lease.lease.container,))
     node.expect_start(
         lease,
         "Started",
-        "An NM must recognize a duplicate StartContainer even after the exit was acknowledged.",
+        "It must recognize a duplicate even after the exit was acknowledged.",
     )
 
 
@@ -137,10 +150,11 @@ def follows_orders(solution: Solution) -> None:
         expect(
             words.exits(node.beat().completed),
             "container 1.1 ended as UNUSED",
-            f"The order `{order}` must end a container even if the NM has never seen its lease.",
+            f"The NM did not report the right exit after the order `{order}`. "
+            "That order must end a container even if the NM has never seen its lease.",
         )
         node.expect_start(
-            lease, p.VOID, "An NM must never start a task in a container that has ended."
+            lease, p.VOID, "It must never start a task in a container that has ended."
         )
     node = _Node(solution)
     container = node.start_container(1).lease.container
@@ -148,18 +162,18 @@ def follows_orders(solution: Solution) -> None:
     expect(
         words.exits(node.beat().completed),
         "no ended containers",
-        "The order `void` must not end a running container.",
+        "The NM reported an exit after the order `void`, which must not end a running container.",
     )
     node.answer(kill=(container,))
     expect(
         words.exits(node.beat().completed),
         "container 1.1 ended as KILLED",
-        "The order `kill` must end a running container.",
+        "The NM did not report the right exit after the order `kill` for a running container.",
     )
     expect(
         words.counted(len(node.jobs), "job"),
         "no jobs",
-        "An NM must cancel the job of a killed container.",
+        "The NM did not cancel the job of a killed container.",
     )
 
 
@@ -172,14 +186,16 @@ def restarts(solution: Solution) -> None:
             node.life = request.life
         require(
             node.life > old,
-            "After a crash, an NM must register with a higher incarnation number. Sync the file and its directory.",
+            "After a crash, the NM did not register with a higher incarnation number. "
+            "The number survives only if its file and directory are synced.",
             f"a number above {old}",
-            node.life,
+            f"the number {node.life}",
         )
         node.deliver(p.NodeRegistered(old, 1), "rm")
         require(
             sent(node.advance(25 * MS), p.RegisterNode),
-            "An NM must ignore a NodeRegistered for an earlier incarnation.",
+            "The NM stopped sending RegisterNode after a NodeRegistered for an earlier incarnation, "
+            "which it must ignore.",
             "another RegisterNode",
             "none",
         )

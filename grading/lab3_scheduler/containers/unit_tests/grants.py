@@ -73,9 +73,9 @@ def counts_toward_alike_asks(solution: Solution) -> None:
             wanted = sum(ask.count for ask in asks if (ask.capability, ask.label) == (size, label))
             require(
                 count <= wanted,
-                f"Two grants of {words.size(SIZE)} were undelivered when an AM changed its asks to "
-                f"{words.requests(asks)}. The ResourceManager must subtract each grant from an ask with "
-                "the same size and label, but it granted too many containers.",
+                "The ResourceManager granted too many containers after an AM changed its asks to "
+                f"{words.requests(asks)}. It must subtract each of two undelivered grants of "
+                f"{words.size(SIZE)} from an ask with the same size and label.",
                 f"at most {wanted} of {words.size(size)} with {words.label(label)}",
                 words.counted(count, "container"),
             )
@@ -92,7 +92,8 @@ def many_containers(solution: Solution) -> None:
     exits = {p.Completed(lease.container, p.Exit.DONE) for lease in rm.leases()}
     require(
         len(exits) == MANY,
-        f"An AM kept asking for the rest of {MANY} containers, which all fit on one node, but got another number.",
+        "The ResourceManager granted the wrong number of containers. "
+        f"An AM kept asking for the rest of {MANY}, which all fit on one node.",
         words.counted(MANY, "container"),
         words.counted(len(exits), "container"),
     )
@@ -103,7 +104,8 @@ def many_containers(solution: Solution) -> None:
     told = exits & {one for reply in rm.said(p.Allocated) for one in reply.completed}
     require(
         told == exits,
-        f"A node reported {MANY} exits in one heartbeat. The ResourceManager must pass each on to the AM.",
+        f"The ResourceManager did not pass on to the AM exactly the {MANY} exits that a node had "
+        "reported in one heartbeat.",
         words.counted(MANY, "exit"),
         words.counted(len(told), "exit"),
     )
@@ -117,8 +119,8 @@ def invalid_node(solution: Solution) -> None:
     )
     require(
         set(replies) == {p.NodeRefused(3, BAD_RESOURCES)},
-        "A node without any memory or CPU cores registered, so the scheduler raised Refused. The "
-        "ResourceManager must reply NodeRefused, with the node's incarnation and the scheduler's code.",
+        "The ResourceManager did not send the right NodeRefused to a node without memory or CPU cores. "
+        "It must carry the node's incarnation and the scheduler's code.",
         p.NodeRefused(3, BAD_RESOURCES),
         ", ".join(map(str, replies)) or "no reply",
     )

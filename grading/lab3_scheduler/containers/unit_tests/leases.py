@@ -40,8 +40,8 @@ def signature(solution: Solution) -> None:
     expected = p.SignedLease(LEASE, hmac_sha256(KEY, encode(LEASE)))
     require(
         got == expected,
-        "leases.sign(key, lease) must return SignedLease(lease, mac), where mac is the HMAC-SHA-256 of "
-        "encode(lease). It returned something else.",
+        "leases.sign(key, lease) returned the wrong result. "
+        "It must return SignedLease(lease, mac), where mac is the HMAC-SHA-256 of encode(lease).",
         f"the same lease with mac {expected.mac.hex()}",
         f"mac {mac.hex()}" if isinstance(mac := getattr(got, "mac", None), bytes) else got,
     )
@@ -170,16 +170,12 @@ def faults(solution: Solution) -> None:
         got = validate(signed, KEY, node, life, epoch, time)
         require(
             got == expected,
-            (
-                "leases.validate() validates a lease (a signed permission to start a container). It was given "
-                f"{name}. It must "
-            )
+            f"leases.validate() returned the wrong result when it was given {name}. It must "
             + (
-                f"reject this lease with the error {expected}, "
+                f"reject this lease with the error {expected}."
                 if expected
-                else "accept this lease by returning an empty string, "
-            )
-            + f"but it returned {words.error(got)}.",
+                else "accept this lease by returning an empty string."
+            ),
             words.error(expected),
             words.error(got),
         )
@@ -303,8 +299,7 @@ def check_choices(
         got = choose(list(waiting), lease)
         require(
             (got.name if got is not None else None) == expected,
-            "binding.choose() picks the waiting task to run in a granted container. In this test, "
-            f"{name}. It must pick {_task(expected)}, but it picked {_task(got and got.name)}.",
+            f"binding.choose() picked the wrong waiting task for a granted container. In this test, {name}.",
             _task(expected),
             _task(got and got.name),
         )
@@ -338,8 +333,8 @@ def alike_ones_are_counted(solution: Solution) -> None:
     require(
         set(got) == expected and len(got) == len(expected),
         (
-            "binding.asks_for() must merge waiting tasks with the same size, label, priority and preferred "
-            "node into one container request. Here, seven tasks must give five requests. "
+            "binding.asks_for() returned the wrong requests for seven tasks. "
+            "It must merge tasks with the same size, label, priority and preferred node. "
         )
         + (
             f"Its result lacks the request for {words.request(missing[0])}."

@@ -57,8 +57,8 @@ def late_messages_change_nothing(solution: Solution) -> None:
         running, exits = ((container,), ()) if how is None else ((), (p.Completed(container, how),))
         require(
             is_noted or (beat.running, beat.completed) == (running, exits),
-            f"A container {state}. Then late orders and duplicate requests to start it arrived, and its "
-            "lease expired. None of these may change what the NodeManager reports about it.",
+            f"The NodeManager's heartbeat is wrong for a container that {state}. "
+            "Late orders, duplicate start requests and the lease's expiry must not change its report.",
             f"{words.exits(exits)}; {words.containers(running)} running",
             f"{words.exits(beat.completed)}; {words.containers(beat.running)} running",
         )
@@ -88,6 +88,6 @@ def unstarted_containers_end(solution: Solution) -> None:
             expect(
                 words.exits(node.beat().completed),
                 "container 1.1 ended as UNUSED",
-                f"{history} After the order `{order}`, each heartbeat must report the exit until it is "
-                "acknowledged. Otherwise, the ResourceManager never frees the container's resources.",
+                f"The NodeManager's heartbeat does not report the right exit after the order `{order}`. "
+                f"{history} Each heartbeat must report the exit until it is acknowledged.",
             )

@@ -227,8 +227,7 @@ def judges_batches(solution: Solution) -> None:
                 got = index.verdict(batch)
                 if got != wanted:
                     raise Wrong(
-                        "verdict() decides whether a partition appends incoming data. It chose to "
-                        f"{_action(got)}, but it must {_action(wanted)}. "
+                        f"verdict() chose to {_action(got)}, but it must {_action(wanted)}. "
                         + oracle.explained(now, batch, wanted),
                         _verdict(wanted),
                         _verdict(got),
@@ -299,18 +298,16 @@ def forgets_rightly(solution: Solution) -> None:
         got = index.verdict(batch)
         if got != wanted:
             raise Wrong(
-                "The test called expire(300), which makes a partition forget the producers that have "
-                f"been inactive since time 300. The partition must {why}. Instead, verdict() chose to "
-                f"{_action(got)}.",
+                f"verdict() chose to {_action(got)} after expire(300), which forgets the producers that have "
+                f"been inactive since time 300. The partition must {why}.",
                 _verdict(wanted),
                 _verdict(got),
             )
     limit = index.last_stable_offset(oracle.end_of(log))
     require(
         limit == 1,
-        "The test called expire(300) to remove producers with no activity since time 300. Afterwards, "
-        "the limit for readers (last_stable_offset()) was not at the start of producer 2's open "
-        f"transaction. {told}",
+        "After expire(300), last_stable_offset() was not at the start of producer 2's open transaction. "
+        f"{told}",
         "offset 1",
         f"offset {limit}",
     )

@@ -197,8 +197,8 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
             bank.require(
                 wanted in names,
                 code,
-                f"The bank received a request to {_VERBS[letter]} a reservation that {_STATES[before]}. "
-                f"It must {_DUTIES[wanted.__name__]}, but it did not.",
+                f"The bank did not {_DUTIES[wanted.__name__]} when it received a request to {_VERBS[letter]} "
+                f"a reservation that {_STATES[before]}.",
                 _reply(wanted),
                 got,
             )
@@ -206,8 +206,8 @@ def _send_in_order(bank: Bank, order: str, amount: int, between: Between) -> Non
             bank.require(
                 bad not in names,
                 code,
-                f"The bank received a request to {_VERBS[letter]} a reservation that {_STATES[before]}. "
-                f"It must not {_DUTIES[bad.__name__]}, but it did.",
+                f"The bank replied {bad.__name__} to a request to {_VERBS[letter]} a reservation that "
+                f"{_STATES[before]}. It must not {_DUTIES[bad.__name__]}.",
                 f"any reply except {bad.__name__}",
                 got,
             )

@@ -17,6 +17,9 @@ REPLY_TIME = 90 * MS
 class TransactionBench(Bench):
     """Time passes only while a check waits, so that it reaches no timer of a later step."""
 
+    role = "node"
+    """What failure messages call the node."""
+
     def wait_until(self, condition: Callable[[], object], limit: int = REPLY_TIME) -> None:
         deadline = self.time + limit
         while not condition() and self.time < deadline:
@@ -36,16 +39,17 @@ class TransactionBench(Bench):
     ) -> Any:
         self.wait_until(lambda: self.messages(kind, txn, since), limit)
         found = self.messages(kind, txn, since)
-        require(found, rule, kind.__name__, f"no {kind.__name__}")
+        name = kind.__name__
+        require(
+            found, f"The {self.role} did not send the expected {name}. {rule}", name, f"no {name}"
+        )
         return found[-1]
 
     def request(self, message: Message, sender: str, reply: type[Message], rule: str = "") -> Any:
         """Deliver a request, and return its reply."""
         since = len(self.effects)
         self.deliver(message, sender)
-        rule = (
-            rule or f"The node must reply to this {type(message).__name__} with {reply.__name__}."
-        )
+        rule = rule or f"It must reply to this {type(message).__name__}."
         return self.wait_for(reply, getattr(message, "txn", None), rule, since)
 
     def require_sync_before(self, kind: type[Message], since: int, record: str) -> None:
@@ -55,7 +59,7 @@ class TransactionBench(Bench):
                 return
             require(
                 not sent([effect], kind),
-                f"The node must force {record} to its log before it sends {name}.",
+                f"The {self.role} sent {name} before it had forced {record} to its log.",
                 f"a sync, then {name}",
                 f"{name} before any sync",
             )
@@ -64,7 +68,7 @@ class TransactionBench(Bench):
         probe = self.node.probe()
         require(
             hasattr(probe, field),
-            "probe() must return the type in its signature.",
+            "probe() did not return the type in its signature.",
             f"a value with the field '{field}'",
             repr(probe),
         )

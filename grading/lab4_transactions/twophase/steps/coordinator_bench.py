@@ -16,6 +16,8 @@ LIVES = {"rm1": 4, "rm2": 7}
 class CoordinatorBench(TransactionBench):
     """A coordinator whose participants reply to ``Work``. The check sends their votes."""
 
+    role = "coordinator"
+
     def __init__(self, solution: Solution, replying: int = 2) -> None:
         self.replying = replying
         """How many participants reply. They are the first to get ``Work``."""
@@ -34,7 +36,11 @@ class CoordinatorBench(TransactionBench):
     def new_id(self) -> m.Txn:
         self.requests += 10
         began: m.Began = self.request(m.Begin(self.requests), "ap1", m.Began)
-        expect(began.request, self.requests, "Began must repeat the request ID of its Begin.")
+        expect(
+            began.request,
+            self.requests,
+            "The coordinator's Began has the wrong request ID. It must repeat the ID of its Begin.",
+        )
         return began.txn
 
     def start_voting(self, steps: tuple[m.Step, ...] = TRANSFER) -> m.Txn:
@@ -43,7 +49,7 @@ class CoordinatorBench(TransactionBench):
             m.Execute(txn, steps),
             "ap1",
             m.Prepare,
-            "Once every participant has replied Worked, the coordinator must send Prepare.",
+            "It must start the vote once every participant has replied Worked.",
         )
         return txn
 
@@ -53,7 +59,7 @@ class CoordinatorBench(TransactionBench):
             m.Vote(txn, "yes"),
             "rm2",
             m.Decision,
-            "After the last yes vote, the coordinator must send its decision.",
+            "It must decide after the last yes vote.",
         )
 
     def acknowledge(self, txn: m.Txn) -> None:
@@ -62,8 +68,16 @@ class CoordinatorBench(TransactionBench):
 
     def expect_outcome(self, execute: m.Execute, wanted: str, rule: str) -> None:
         outcome = self.request(execute, "ap1", m.Outcome, rule)
-        expect("committed" if outcome.committed else "aborted", wanted, rule)
+        expect(
+            "committed" if outcome.committed else "aborted",
+            wanted,
+            f"The coordinator sent the wrong Outcome. {rule}",
+        )
 
     def expect_decision(self, cause: Message, wanted: str, rule: str) -> None:
         decision = self.request(cause, "rm1", m.Decision, rule)
-        expect("commit" if decision.commit else "abort", wanted, rule)
+        expect(
+            "commit" if decision.commit else "abort",
+            wanted,
+            f"The coordinator sent the wrong Decision. {rule}",
+        )

@@ -31,8 +31,15 @@ INVALID = {
 def issues_ids(solution: Solution) -> None:
     node = CoordinatorBench(solution)
     first, second = node.new_id(), node.new_id()
-    expect(first.coordinator, "tm1", "An ID must hold the coordinator's address.")
-    require(first != second, "Each transaction must get a new ID.", "two IDs", f"{first} twice")
+    expect(
+        first.coordinator, "tm1", "A transaction ID has the wrong address in its coordinator field."
+    )
+    require(
+        first != second,
+        "The coordinator issued the same ID for two transactions.",
+        "two IDs",
+        f"{first} twice",
+    )
 
 
 def validates(solution: Solution) -> None:
@@ -40,7 +47,12 @@ def validates(solution: Solution) -> None:
         node = CoordinatorBench(solution)
         rule = f"A transaction that {defect} must get an aborted Outcome with a reason."
         node.expect_outcome(m.Execute(node.new_id(), steps), "aborted", rule)
-        require(node.said(m.Outcome)[0].reason, rule, "a reason", "an empty reason")
+        require(
+            node.said(m.Outcome)[0].reason,
+            f"The coordinator's Outcome has no reason. {rule}",
+            "a reason",
+            "an empty reason",
+        )
 
 
 def sends_work(solution: Solution) -> None:
@@ -49,17 +61,29 @@ def sends_work(solution: Solution) -> None:
     node.deliver(m.Execute(txn, TRANSFER), "ap1")
     node.wait_until(lambda: all(node.said(m.Work, to=one) for one in LIVES))
     for participant, step in (("rm1", DEPOSIT), ("rm2", WITHDRAW)):
-        rule = f"Participant {participant} must get Work with only its own steps."
         requests = node.said(m.Work, to=participant)
-        require(requests, rule, "Work", "no Work")
-        expect(list(requests[0].steps), [step], rule)
+        require(
+            requests,
+            f"The coordinator sent no Work to participant {participant}.",
+            "Work",
+            "no Work",
+        )
+        expect(
+            list(requests[0].steps),
+            [step],
+            f"The Work for participant {participant} has the wrong steps. It must have only that participant's steps.",
+        )
     require(
         not node.said(m.Prepare),
-        "Prepare must wait until every participant has replied Worked.",
+        "The coordinator sent Prepare before every participant had replied Worked.",
         "no Prepare yet",
         "Prepare",
     )
-    expect(node.probed("active"), [txn], "probe() must list an undecided transaction as active.")
+    expect(
+        node.probed("active"),
+        [txn],
+        "probe() lists the wrong transactions as active. It must list an undecided transaction.",
+    )
 
 
 def requests_votes(solution: Solution) -> None:
@@ -70,7 +94,8 @@ def requests_votes(solution: Solution) -> None:
             expect(
                 prepare.life,
                 life,
-                f"A Prepare to {participant} must repeat the life from its Worked.",
+                f"The Prepare to {participant} has the wrong life. "
+                "It must repeat the life from that participant's Worked.",
             )
 
 
@@ -80,14 +105,13 @@ def commits(solution: Solution) -> None:
     node.deliver(m.Vote(txn, "yes"), "rm2")
     require(
         not node.said(m.Decision, m.Outcome),
+        "The coordinator sent a Decision or an Outcome after only one of two yes votes. "
         "A commit must wait for every vote.",
         "no decision yet",
         "a decision",
     )
     since = len(node.effects)
-    node.expect_decision(
-        m.Vote(txn, "yes"), "commit", "After the last yes vote, the coordinator must commit."
-    )
+    node.expect_decision(m.Vote(txn, "yes"), "commit", "After the last yes vote, it must commit.")
     node.acknowledge(txn)
     outcome = node.wait_for(m.Outcome, txn, "The client must get the outcome of its transaction.")
     for kind in (m.Decision, m.Outcome):
@@ -95,7 +119,7 @@ def commits(solution: Solution) -> None:
     expect(
         [seen.account for seen in outcome.seen],
         ["rm2/b", "rm1/a"],
-        "Outcome.seen must follow the order of Execute.steps.",
+        "Outcome.seen has the wrong accounts, or the wrong order. It must follow the order of Execute.steps.",
     )
 
 
@@ -111,7 +135,12 @@ def commits_reads(solution: Solution) -> None:
         "After the last read vote, the client must get its Outcome.",
     )
     has_synced = any(isinstance(effect, Synced) for effect in node.effects[since:])
-    require(not has_synced, "A read-only transaction needs no commit record.", "no sync", "a sync")
+    require(
+        not has_synced,
+        "The coordinator synced its disk for a read-only transaction, which needs no commit record.",
+        "no sync",
+        "a sync",
+    )
 
 
 def aborts_on_no(solution: Solution) -> None:
@@ -128,7 +157,7 @@ def ignores_duplicates(solution: Solution) -> None:
     node.deliver(retry, "ap1")
     require(
         not node.said(m.Outcome, m.Rejected),
-        "A retry of a running transaction must wait for its outcome.",
+        "The coordinator replied to a retry of a running transaction. The retry must wait for the outcome.",
         "no reply yet",
         "a reply",
     )
@@ -137,7 +166,8 @@ def ignores_duplicates(solution: Solution) -> None:
         node.deliver(m.Vote(txn, "yes"), "rm1")
     require(
         not node.said(m.Decision),
-        "A duplicate Worked or Vote must not count as the missing vote of rm2.",
+        "The coordinator sent a Decision before rm2 had voted. "
+        "A duplicate Worked or Vote must not count as the missing vote.",
         "no Decision yet",
         "Decision",
     )
@@ -158,7 +188,7 @@ def resends_commit(solution: Solution) -> None:
         node.wait_for(
             m.Decision,
             txn,
-            "The coordinator must keep resending a commit until every Ack arrives. A timer fires only once.",
+            "It must keep resending a commit until every Ack arrives. A timer fires only once.",
             len(node.effects),
             SECOND,
         )
@@ -173,7 +203,7 @@ def times_out(solution: Solution) -> None:
     node.expect_outcome(
         execute,
         "aborted",
-        "If a participant never replies, the coordinator must abort, however often the client retries.",
+        "If a participant never replies, it must abort, however often the client retries.",
     )
 
 
@@ -183,7 +213,8 @@ def answers_inquiries(solution: Solution) -> None:
     node.deliver(m.Inquiry(txn), "rm1")
     require(
         not node.said(m.Decision),
-        "An Inquiry about an undecided transaction gets no reply.",
+        "The coordinator sent a Decision for an undecided transaction. "
+        "An Inquiry about such a transaction must get no reply.",
         "no Decision yet",
         "Decision",
     )
@@ -206,7 +237,7 @@ def issues_new_ids(solution: Solution) -> None:
         txn = node.new_id()
         require(
             txn not in issued,
-            "No ID may be issued twice, so each start must force a new epoch.",
+            "After a restart, the coordinator issued a transaction ID again. Each start must force a new epoch.",
             "a new ID",
             f"{txn} again",
         )
@@ -223,7 +254,7 @@ def recovers(solution: Solution) -> None:
     node.wait_for(
         m.Decision,
         txn,
-        "A restarted coordinator must resend an unacknowledged commit.",
+        "After a restart, it must resend an unacknowledged commit.",
         since,
         SECOND,
     )
@@ -233,5 +264,5 @@ def recovers(solution: Solution) -> None:
     node.expect_outcome(
         m.Execute(txn, TRANSFER),
         "committed",
-        "The coordinator must remember a commit across restarts.",
+        "It must remember a commit across restarts.",
     )

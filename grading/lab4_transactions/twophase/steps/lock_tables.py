@@ -35,27 +35,34 @@ def grants_in_order(solution: Solution) -> None:
     expect(
         _names(table.holders("rm1/a")),
         "T1, T2",
-        f"holders() must return the readers ahead of the first writer. {QUEUE}",
+        f"holders() did not return exactly the readers ahead of the first writer. {QUEUE}",
     )
     expect(
-        table.has_all(T2), True, f"has_all(T2) must be true, because readers share a lock. {QUEUE}"
+        table.has_all(T2),
+        True,
+        f"has_all(T2) did not return True, although readers share a lock. {QUEUE}",
     )
     expect(
         table.has_all(T3),
         False,
-        "has_all() must be false for a transaction that holds one of its two locks.",
+        "has_all() did not return False for a transaction that holds only one of its two locks.",
     )
     table.release(T1)
     table.release(T2)
     expect(
         _names(table.holders("rm1/a")),
         "T3",
-        f"Once T1 and T2 are released, the writer must hold the lock alone. {QUEUE}",
+        f"holders() returned the wrong transactions after T1 and T2 were released. {QUEUE}",
     )
     expect(
         _names(table.release(T3)),
         "T4",
-        f"release(T3) must return the transactions that remain in its queues. {QUEUE}",
+        f"release(T3) did not return exactly the transactions that remain in its queues. {QUEUE}",
     )
     table.release(T4)
-    expect(table.locked(), (), "release() must remove empty queues, or locked() still lists them.")
+    expect(
+        table.locked(),
+        (),
+        "locked() did not return an empty tuple after all transactions were released. release() must "
+        "remove empty queues.",
+    )

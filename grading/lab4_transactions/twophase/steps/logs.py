@@ -32,15 +32,27 @@ def appends(solution: Solution) -> None:
     wal.append(disk, b"ended")
     record = disk.read(PATH)[40:]
     test = "The test appended b'ended' to a log of 40 forced bytes."
-    expect(len(record), 21, f"A record must have a 16-byte header, and then its body. {test}")
-    for got, wanted, rule in (
-        (record[4:8], "05 00 00 00", "Bytes 4 to 7 must hold the body's length"),
-        (record[8:16], "28 00 00 00 00 00 00 00", "Bytes 8 to 15 must hold the forced field"),
-        (record[16:], "65 6e 64 65 64", "The body must follow the header"),
-        (record[:4], "fb a4 9c 43", "Bytes 0 to 3 must hold the CRC-32 of the rest of the record"),
+    expect(
+        len(record),
+        21,
+        f"The record has the wrong size in bytes. It must have a 16-byte header, and then its body. {test}",
+    )
+    for got, wanted, fault in (
+        (record[4:8], "05 00 00 00", "Bytes 4 to 7 of the record do not hold the body's length"),
+        (
+            record[8:16],
+            "28 00 00 00 00 00 00 00",
+            "Bytes 8 to 15 of the record do not hold the right forced field",
+        ),
+        (record[16:], "65 6e 64 65 64", "The bytes after the record's header are not its body"),
+        (
+            record[:4],
+            "fb a4 9c 43",
+            "Bytes 0 to 3 do not hold the CRC-32 of the rest of the record",
+        ),
     ):
-        expect(got.hex(" "), wanted, f"{rule}. {test}")
-    expect(getattr(wal, "end", 61), 61, f"Wal.end must be the log's new size. {test}")
+        expect(got.hex(" "), wanted, f"{fault}. {test}")
+    expect(getattr(wal, "end", 61), 61, f"Wal.end is not the log's new size in bytes. {test}")
 
 
 def keeps_forced_records(solution: Solution) -> None:
@@ -54,12 +66,17 @@ def keeps_forced_records(solution: Solution) -> None:
         _crash(disk)
         require(
             disk.exists(PATH),
-            "A new log survives a crash only if its directory is synced too.",
+            "The log's file is missing after force() and a crash. "
+            "A new file survives only if its directory is synced too.",
             "the log's file",
             "no file",
         )
         wal, bodies = open_wal(disk, PATH)
-        expect(bodies, written, "open_wal() must return the body of every forced record.")
+        expect(
+            bodies,
+            written,
+            "After a crash, open_wal() did not return exactly the bodies of the forced records.",
+        )
 
 
 def truncates_a_torn_tail(solution: Solution) -> None:
@@ -69,15 +86,23 @@ def truncates_a_torn_tail(solution: Solution) -> None:
     ):
         disk = _disk_with(data)
         _, bodies = solution.module("wal").open_wal(disk, PATH)
-        expect(bodies, [b"prepared", b""], f"Recovery must stop at a record with {damage}.")
         expect(
-            disk.size(PATH), 40, "Recovery must truncate the file to the size of its valid records."
+            bodies,
+            [b"prepared", b""],
+            f"open_wal() returned the wrong bodies. It must stop at a record with {damage}.",
+        )
+        expect(
+            disk.size(PATH),
+            40,
+            "After recovery, the file has the wrong size in bytes. open_wal() must truncate it to its "
+            "valid records.",
         )
         _crash(disk)
         expect(
             disk.size(PATH),
             40,
-            "Recovery must sync its truncation. A second crash restored the file's old size.",
+            "After recovery and a second crash, the file has the wrong size in bytes. open_wal() must "
+            "sync its truncation.",
         )
 
 
@@ -87,8 +112,8 @@ def discards_records_after_a_gap(solution: Solution) -> None:
     try:
         _, bodies = solution.module("wal").open_wal(disk, PATH)
     except DamagedFile:
-        raise Wrong(rule, "no records", "DamagedFile") from None
-    expect(bodies, [], rule)
+        raise Wrong(f"open_wal() raised DamagedFile. {rule}", "no records", "DamagedFile") from None
+    expect(bodies, [], f"open_wal() returned the wrong bodies. {rule}")
 
 
 def reports_corruption(solution: Solution) -> None:
@@ -98,10 +123,15 @@ def reports_corruption(solution: Solution) -> None:
         try:
             solution.module("wal").open_wal(disk, PATH)
         except DamagedFile:
-            expect(disk.size(PATH), 61, "open_wal() must not change the size of a corrupted file.")
+            expect(
+                disk.size(PATH),
+                61,
+                "open_wal() changed the size of a corrupted file, which is shown in bytes.",
+            )
             continue
         raise Wrong(
-            f"The first record's {field} is corrupted, and the third record shows that it had been forced.",
+            f"open_wal() raised no error, although the first record's {field} is corrupted. "
+            "The third record shows that the first had been forced.",
             "DamagedFile",
             "no error",
         )

@@ -16,6 +16,8 @@ READ, WITHDRAW, DEPOSIT = m.Step("rm1/a"), m.Step("rm1/a", -30), m.Step("rm1/b",
 
 
 class _Participant(TransactionBench):
+    role = "participant"
+
     def __init__(self, solution: Solution) -> None:
         config = m.ParticipantConfig((("rm1/a", 100), ("rm1/b", 50)))
         super().__init__(solution.module("participant").Participant, config, "rm1")
@@ -25,22 +27,28 @@ class _Participant(TransactionBench):
 
     def must_wait(self, txn: m.Txn, step: m.Step, rule: str) -> None:
         self.deliver(m.Work(txn, (step,)), TM)
-        require(not self.messages(m.Worked, txn), rule, "no reply yet", "Worked")
+        require(
+            not self.messages(m.Worked, txn),
+            f"The participant replied Worked too early. {rule}",
+            "no reply yet",
+            "Worked",
+        )
 
     def must_vote(self, worked: m.Worked, vote: str, rule: str) -> None:
-        expect(self.request(m.Prepare(worked.txn, worked.life), TM, m.Vote, rule).vote, vote, rule)
+        reply = self.request(m.Prepare(worked.txn, worked.life), TM, m.Vote, rule)
+        expect(reply.vote, vote, f"The participant sent the wrong vote. {rule}")
 
     def must_refuse(self, txn: m.Txn, rule: str) -> None:
         """Accept either ``Refused``, or ``Worked`` and then a no vote."""
         self.wait_until(lambda: self.messages(m.Refused, txn) or self.messages(m.Worked, txn))
         if not self.messages(m.Refused, txn):
             worked = self.messages(m.Worked, txn)
-            require(worked, rule, "Refused", "no reply")
+            require(worked, f"The participant did not reply to Work. {rule}", "Refused", "no reply")
             self.must_vote(worked[-1], "no", rule)
 
     def prepare(self, txn: m.Txn, *steps: m.Step) -> Any:
         worked = self.work(txn, *steps)
-        self.must_vote(worked, "yes", "A participant that can commit a write must vote yes.")
+        self.must_vote(worked, "yes", "It must vote yes for a write that it can commit.")
         return worked
 
     def commit(self, txn: m.Txn, rule: str = "") -> None:
@@ -48,11 +56,15 @@ class _Participant(TransactionBench):
 
     def expect_balances(self, a: int, b: int, rule: str) -> None:
         balances = {seen.account: seen.balance for seen in self.probed("accounts")}
-        expect(balances, {"rm1/a": a, "rm1/b": b}, rule)
+        expect(
+            balances,
+            {"rm1/a": a, "rm1/b": b},
+            f"The participant reports the wrong balances. {rule}",
+        )
 
     def expect_no_locks(self, rule: str) -> None:
         self.wait_until(lambda: not self.probed("locked"))
-        expect(self.probed("locked"), [], rule)
+        expect(self.probed("locked"), [], f"The participant still lists accounts as locked. {rule}")
 
 
 def works(solution: Solution) -> None:
@@ -61,10 +73,14 @@ def works(solution: Solution) -> None:
     expect(
         list(seen),
         [m.Seen("rm1/a", 100, None)],
-        "Worked must report the account as it was before the change.",
+        "Worked.seen is wrong. It must report the account as it was before the change.",
     )
     node.expect_balances(100, 50, "probe() must list every balance, and Work must change none.")
-    expect(node.probed("locked"), ["rm1/a"], "probe() must list the locked accounts.")
+    expect(
+        node.probed("locked"),
+        ["rm1/a"],
+        "probe() lists the wrong accounts as locked while a transaction writes 'rm1/a'.",
+    )
     node.must_wait(T2, READ, "A reader must wait while a writer holds the lock.")
 
 
@@ -84,7 +100,7 @@ def votes(solution: Solution) -> None:
     expect(
         node.probed("in_doubt"),
         [T1],
-        "After a yes vote, probe() must list the transaction as in doubt.",
+        "probe() lists the wrong transactions as in doubt after a yes vote.",
     )
     node.expect_balances(100, 50, "A vote must change no balance.")
     node.must_wait(T2, READ, "A transaction in doubt must keep its locks.")
@@ -99,22 +115,36 @@ def commits(solution: Solution) -> None:
     node.require_sync_before(m.Ack, since, "the commit")
     node.expect_balances(70, 50, "A commit must add each amount to its account.")
     writers = {seen.account: seen.by for seen in node.probed("accounts")}
-    expect(writers["rm1/a"], T1, "Seen.by must name the transaction that wrote the balance.")
-    expect(writers["rm1/b"], None, "Reading an account must not change its Seen.by.")
-    expect(node.probed("in_doubt"), [], "A committed transaction is no longer in doubt.")
+    expect(
+        writers["rm1/a"],
+        T1,
+        "After a commit, a written account has the wrong Seen.by. "
+        "It must name the transaction that wrote the balance.",
+    )
+    expect(
+        writers["rm1/b"],
+        None,
+        "After a commit, an account that was only read has the wrong Seen.by. A read must not change it.",
+    )
+    expect(
+        node.probed("in_doubt"),
+        [],
+        "probe() still lists a transaction as in doubt after the commit.",
+    )
     worked = node.wait_for(
         m.Worked, T2, "A waiting transaction must do its work as soon as its lock is free."
     )
     expect(
         [seen.balance for seen in worked.seen],
         [70],
+        "A waiting reader's Worked has the wrong balances. "
         "A commit must update the balances before it releases the locks.",
     )
 
 
 def votes_read(solution: Solution) -> None:
     node = _Participant(solution)
-    node.must_vote(node.work(T1, READ), "read", "A participant that only reads must vote read.")
+    node.must_vote(node.work(T1, READ), "read", "It must vote read if it only reads.")
     node.expect_no_locks("A read vote must release the locks.")
 
 
@@ -165,20 +195,23 @@ def aborts_idle_work(solution: Solution) -> None:
     node = _Participant(solution)
     node.work(T1, WITHDRAW)
     node.advance(SECOND)
-    node.expect_no_locks(
-        "A participant must abort work for which no Prepare arrives, and release its locks."
-    )
+    node.expect_no_locks("It must abort work for which no Prepare arrives, and release its locks.")
 
 
 def inquires(solution: Solution) -> None:
     node = _Participant(solution)
     node.prepare(T1, WITHDRAW)
     node.advance(SECOND)
-    expect(node.probed("in_doubt"), [T1], "No timeout may end a transaction in doubt.")
+    expect(
+        node.probed("in_doubt"),
+        [T1],
+        "probe() lists the wrong transactions as in doubt 1 s after a yes vote. "
+        "No timeout may end a transaction in doubt.",
+    )
     node.wait_for(
         m.Inquiry,
         T1,
-        "A participant in doubt must resend Inquiry until the decision arrives.",
+        "While in doubt, it must resend Inquiry until the decision arrives.",
         len(node.effects),
         SECOND,
     )
@@ -195,13 +228,12 @@ def recovers(solution: Solution) -> None:
     expect(
         node.probed("in_doubt"),
         [T2],
-        "A yes vote without an outcome must be in doubt after a restart.",
+        "After a restart, probe() lists the wrong transactions as in doubt. "
+        "A yes vote without an outcome must stay in doubt.",
     )
     node.must_wait(T3, READ, "Recovery must restore the locks of a transaction in doubt.")
-    node.wait_for(
-        m.Inquiry, T2, "A participant that restarts in doubt must send Inquiry.", since, SECOND
-    )
-    node.must_vote(worked, "yes", "A participant must keep its yes vote across a restart.")
+    node.wait_for(m.Inquiry, T2, "It must inquire when it restarts in doubt.", since, SECOND)
+    node.must_vote(worked, "yes", "It must keep its yes vote across a restart.")
     node.commit(T1, "A duplicate commit must get Ack again, even after a restart.")
     node.commit(T2)
     node.expect_balances(70, 55, "A recovered transaction must apply its changes when it commits.")

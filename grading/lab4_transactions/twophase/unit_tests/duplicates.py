@@ -73,9 +73,8 @@ def ended_work_is_not_repeated(solution: Solution) -> None:
         read = [seen for worked in participant.said(m.Worked)[before:] for seen in worked.seen]
         require(
             all(seen.by != _DEPOSIT for seen in read),
-            f"A transaction {how}. When a duplicate of its Work arrived later, the participant read the "
-            "account again. Within one incarnation, it must never repeat the work of a transaction that "
-            "has ended.",
+            f"The participant read an account again for a duplicate Work of a transaction that {how}. "
+            "Within one incarnation, it must never repeat an ended transaction's work.",
             "no new work",
             "a Worked with a newer balance",
         )
@@ -96,9 +95,8 @@ def balances_belong_to_the_vote(solution: Solution) -> None:
         for outcome in coordinator.said(m.Outcome):
             require(
                 not outcome.committed or old not in outcome.seen,
-                "A participant did a transaction's work before and after a crash, and both Worked replies "
-                "arrived. The coordinator committed with the vote of the second incarnation, but reported "
-                "the balance that the first had read, whose lock was lost.",
+                "The coordinator committed with the vote of a participant's second incarnation, but reported "
+                "the balance that the first had read, whose lock was lost in a crash.",
                 f"an abort, or the balance {new.balance}",
                 f"a commit with the balance {old.balance}",
             )

@@ -22,6 +22,8 @@ WIDE = tuple(m.Step(name, 1 if n % 2 else -1) for n, name in enumerate(ACCOUNTS)
 class _Coordinator(TransactionBench):
     """A coordinator whose only participant votes yes, and acknowledges all commits but the ``withheld`` ones."""
 
+    role = "coordinator"
+
     def __init__(self, solution: Solution) -> None:
         self.withheld: set[m.Txn] = set()
         config = m.CoordinatorConfig((Address("rm1"),))
@@ -48,7 +50,10 @@ def coordinator_remembers(solution: Solution) -> None:
     """
     node = _Coordinator(solution)
     executes = [m.Execute(node.new_id(n + 1), WIDE[: 2 if n else WIDTH]) for n in range(COMMITS)]
-    rule = f"A valid transaction must commit, even if {COMMITS} IDs were issued before it began."
+    rule = (
+        "The coordinator aborted a valid transaction. "
+        f"It must commit, even if {COMMITS} IDs were issued before it began."
+    )
     outcomes = {}
     for execute in executes[:-OPEN]:
         outcomes[execute] = node.request(execute, "ap1", m.Outcome)
@@ -67,7 +72,7 @@ def coordinator_remembers(solution: Solution) -> None:
     node.wait_until(lambda: not missing(), 1_000 * MS)
     require(
         not missing(),
-        f"The coordinator restarted with {OPEN} unacknowledged commits, and must resend each decision.",
+        f"The coordinator did not resend every decision after it restarted with {OPEN} unacknowledged commits.",
         f"{OPEN} decisions within 1 s",
         f"no decision on {len(missing())} of them",
     )
@@ -75,8 +80,9 @@ def coordinator_remembers(solution: Solution) -> None:
         first, again = outcomes[execute], node.request(execute, "ap1", m.Outcome)
         require(
             (again.committed, again.seen) == (True, first.seen),
-            f"After {COMMITS} commits and {RESTARTS} restarts, a client resent transaction {execute.txn}, "
-            f"which has {len(execute.steps)} steps and had committed. It must get the same Outcome again.",
+            f"The coordinator did not repeat the Outcome of the committed transaction {execute.txn}, "
+            f"which has {len(execute.steps)} steps. A client resent it after {COMMITS} commits and "
+            f"{RESTARTS} restarts.",
             "a commit with the same balances",
             "a commit with other balances" if again.committed else "an abort",
         )
@@ -84,6 +90,8 @@ def coordinator_remembers(solution: Solution) -> None:
 
 class _Participant(TransactionBench):
     """A participant with many accounts, and the balances that it must have."""
+
+    role = "participant"
 
     def __init__(self, solution: Solution) -> None:
         config = m.ParticipantConfig(tuple((name, 1) for name in ACCOUNTS))
@@ -93,7 +101,11 @@ class _Participant(TransactionBench):
     def prepare(self, work: m.Work) -> None:
         worked = self.request(work, TM, m.Worked)
         vote = self.request(m.Prepare(work.txn, worked.life), TM, m.Vote).vote
-        expect(vote, "yes", "A participant that can commit a write must vote yes.")
+        expect(
+            vote,
+            "yes",
+            "The participant sent the wrong vote. It must vote yes for a write that it can commit.",
+        )
 
     def commit(self, work: m.Work) -> None:
         self.request(m.Decision(work.txn, commit=True), TM, m.Ack)
@@ -118,7 +130,10 @@ def participant_remembers(solution: Solution) -> None:
         node.prepare(work)
         node.commit(work)
     node.deliver(m.Work(works[1].txn, works[1].steps), TM)
-    rule = f"A duplicate Work must lock nothing, even {COMMITS - OPEN} commits after its transaction ended."
+    rule = (
+        "The participant lists accounts as locked after a duplicate Work. "
+        f"That must lock nothing, even {COMMITS - OPEN} commits after its transaction ended."
+    )
     expect(node.probed("locked"), [], rule)
     for work in works[-OPEN:]:
         node.prepare(work)
@@ -129,7 +144,8 @@ def participant_remembers(solution: Solution) -> None:
     doubts = set(node.probed("in_doubt"))
     require(
         doubts == {work.txn for work in works[-OPEN:]},
-        f"The participant restarted with {OPEN} transactions in doubt, and must recover exactly those.",
+        f"The participant did not recover exactly the {OPEN} transactions that were in doubt when it "
+        "restarted.",
         f"those {OPEN} transactions",
         f"{len(doubts)} transactions",
     )

@@ -100,8 +100,8 @@ def silence(solution: Solution) -> None:
     late.seen(0, (5,), 10)
     if (found := as_pairs(late.tick(500)))[-1:] != [("idle", 1)]:
         raise Wrong(
-            "The only partition of a source had its last record at time 10, and the idle timeout is 100. The "
-            "first call of SourceClock.tick(), at time 500, must therefore end by reporting the source as idle.",
+            "The first SourceClock.tick(), at time 500, did not end by reporting the source as idle. "
+            "Its only partition's last record came at time 10, and the idle timeout is 100.",
             "the status 'idle'",
             in_words(found),
         )
