@@ -141,7 +141,7 @@ def test_an_endless_loop_ends_at_its_line(page: Page) -> None:
     endless = f"{framing}\n\ndef seal(frame: Frame) -> bytes:\n    while True:\n        pass\n"
     echo = (REFERENCE / "echo.py").read_text()
     assert graded(page, framing=endless, echo=echo) == "0A: 0 of 15 points; 1 of 4 steps"
-    assert "A handler did not return" in page.inner_text("#result")
+    assert "did not return" in page.inner_text("#result")
     assert "in seal" in page.inner_text("#result")
 
 

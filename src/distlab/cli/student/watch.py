@@ -28,6 +28,7 @@ from distlab.cli.student.hint import hint
 from distlab.cli.student.replay import replay
 from distlab.cli.student.show import show
 from distlab.cli.targets import chosen
+from distlab.cli.terminal.grading_bars import show_suspicion
 from distlab.cli.terminal.keys import Keys
 from distlab.cli.terminal.screen import Screen, plural, seconds
 from distlab.cli.untouched_steps import with_untouched_steps
@@ -84,7 +85,7 @@ def watch(
         or_tutorial=True,
         assignment=assignment,
     )
-    with Keys() as keys, open_children() as children:
+    with Keys() as keys, open_children(show_suspicion) as children:
         _Watch(replace(request, defers=True), Screen(), keys, children).run()
     return PASSED
 

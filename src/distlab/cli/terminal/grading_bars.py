@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from contextlib import ExitStack
 from typing import TYPE_CHECKING
 
@@ -62,6 +63,11 @@ class Progress:
             visible=step.finished is None or self._keeps_finished,
             verdict=verdict_so_far(step),
         )
+
+
+def show_suspicion(sentence: str) -> None:
+    """Print a line immediately. While a progress display is shown, Rich prints standard error above it."""
+    print(sentence, file=sys.stderr, flush=True)
 
 
 def verdict_so_far(step: Step) -> str:

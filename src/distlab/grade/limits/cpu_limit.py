@@ -22,11 +22,23 @@ from types import CodeType, FrameType
 from typing import IO, ClassVar
 
 from distlab.core.log import check_printed
+from distlab.grade.limits.long_calls import (
+    Calls,
+    Stack,
+    Suspicion,
+    holder,
+    interrupt,
+    line_of,
+    stop_tracing,
+)
 from distlab.grade.limits.loop_watch import LoopWatch
 from distlab.grade.limits.machine_speed import slowness
 
 RUN_LIMIT = 5.0
 """The CPU time limit for a unit test, and for every 10,000 events of a run, in seconds. It only ends a hang."""
+
+SUSPICIOUS = 2.0
+"""The CPU seconds in one call after which the user is told about it. The call continues."""
 
 COUNTED_LIMIT = 12 * RUN_LIMIT
 """The CPU time limit for a unit test that limits the executed lines. It only ends work that executes no lines."""
@@ -46,6 +58,11 @@ class Stuck(BaseException):
     it.
     """
 
+    def __init__(self, looping: FrameType | None = None) -> None:
+        super().__init__()
+        self.looping = looping
+        """The call that holds the loop, if one has lasted for most of the time. Deeper calls just happened to run."""
+
 
 TICK = 0.1
 """The CPU seconds between two samples of the stack. Like all limits, it is scaled up on slower machines."""
@@ -54,6 +71,9 @@ TICK = 0.1
 AGAIN = 0.5
 """The CPU seconds after which ``Stuck`` is raised again if student code has caught it."""
 
+
+_NEARLY_ALL = 0.75
+"""The share of a limit that one call must use before other processes treat it as a hang."""
 
 HAS_TIMERS = hasattr(signal, "setitimer")
 
@@ -74,29 +94,12 @@ def _used() -> float:
     return getrusage(RUSAGE_SELF).ru_utime if HAS_TIMERS else time.process_time()
 
 
-class _Mark:
-    """Stands for one call. It is stored as the frame's trace function, which is the only field that can hold it."""
-
-    def __call__(self, frame: FrameType, event: str, argument: object) -> None:
-        pass
-
-
-def _call_of(frame: FrameType) -> object:
-    """Return what identifies this call at the next tick.
-
-    The frame itself would keep its variables alive after the return. A socket that the function drops would then close
-    at a moment that depends on the timer, and the run would not repeat. Only a traced frame has no room for a mark.
-    """
-    if frame.f_trace is None and sys.gettrace() is None:
-        frame.f_trace = _Mark()
-    return frame.f_trace if isinstance(frame.f_trace, _Mark) else frame
-
-
 class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time(5):``
     """A context manager that raises ``Stuck`` after ``limit`` seconds of CPU time.
 
     It remembers the functions under the directories ``places`` that used half of a limit in one call. Later calls
     of those functions are interrupted after two timer ticks, so an infinite loop uses the full limit only once.
+    :mod:`~distlab.grade.limits.long_calls` extends that to other processes.
 
     Limits can be nested. An inner block's time also counts for the outer limit, which can expire after that block.
     """
@@ -120,8 +123,10 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         self._places = tuple(places)
         self._until = self._first_until = 0.0
         self._ticks = 0
-        self._running: dict[object, int] = {}
-        """The calls at the last tick, innermost first, each with the tick at which it was first seen."""
+        self._calls = Calls(self._places)
+        self._is_full = limit >= RUN_LIMIT
+        """Whether a call that uses up this limit is a hang. A shorter limit also ends calls that are merely slow."""
+        self._suspected: set[CodeType] = set()
 
     def __enter__(self) -> None:
         outer = self._innermost()
@@ -151,7 +156,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         signal.setitimer(signal.ITIMER_VIRTUAL, 0)
         signal.setitimer(signal.ITIMER_PROF, 0)
         signal.signal(signal.SIGVTALRM, self._before)
-        self._running = {}
+        self._calls.end()
+        stop_tracing()
         if (outer := self._innermost()) is not None:
             outer._start_timers(max(outer._first_until - _used(), 0))
 
@@ -172,20 +178,47 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         if self._innermost() is not self:  # another limit is being entered or left
             return
         self._ticks += 1
-        lasting = self._lasting(frame)
+        lasting = self._calls.sample(frame, _used())
         is_over = _used() >= self._until
         if (left := self._first_until - _used()) > 0:
             # The kernel's timer also counts system time, which is high when the program runs in the sandbox.
             signal.setitimer(signal.ITIMER_PROF, left + IN_C)
+        self._suspect(lasting)
+        looping = None
         if is_over:
-            long = [call for call, since in lasting if 2 * (self._ticks - since) >= self._ticks]
-            self._hanging.update(long[:1])
+            looping = self._note_hang(lasting)
             # Raise again later, because student code may catch BaseException.
             self._until += AGAIN
-        if is_over or any(call in self._hanging for call, _ in lasting):
-            self._running = {}
+        for each, call in lasting if looping is None else ():
+            if call.code in self._hanging or self._calls.is_in_known_loop(each, call):
+                looping = each
+                break
+        if is_over or looping is not None:
+            self._calls.abandon()
             processor_time.has_expired = True
-            raise Stuck
+            if looping is not None:
+                interrupt(looping, Stuck)
+            raise Stuck(looping)
+
+    def _suspect(self, lasting: Stack) -> None:
+        """Report a call that has run for long. Traced code is exempt, because it is many times slower."""
+        if not lasting or sys.gettrace() is not None:
+            return
+        frame, call = holder(lasting, lasting[-1][1].ticks) or lasting[-1]
+        seconds = SUSPICIOUS * self.share * slowness()
+        if _used() - call.began >= seconds and call.code not in self._suspected:
+            self._suspected.add(call.code)
+            Calls.tell(Suspicion(call.code.co_filename, line_of(frame), call.code.co_name, seconds))
+
+    def _note_hang(self, lasting: Stack) -> FrameType | None:
+        """Remember the call that has used up the limit, and return its frame."""
+        if (found := holder(lasting, self._ticks)) is None:
+            return None
+        frame, call = found
+        self._hanging.add(call.code)
+        if self._is_full and call.ticks >= _NEARLY_ALL * self._ticks:
+            Calls.tell(self._calls.as_hang(call))
+        return frame
 
     def _look(self, looping: CodeType) -> None:
         """Enforce the limit without timers. :class:`LoopWatch` calls this method from within a running loop.
@@ -225,19 +258,6 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
     def forget(cls) -> None:
         """Forget which functions are known to hang. Call this before grading another program."""
         cls._hanging.clear()
-
-    def _lasting(self, frame: FrameType | None) -> list[tuple[CodeType, int]]:
-        """Return (function, first tick) for each call under ``places`` that was also running at the previous tick."""
-        before, self._running = self._running, {}
-        lasting = []
-        while frame is not None:
-            if frame.f_code.co_filename.startswith(self._places):
-                call = _call_of(frame)
-                since = self._running[call] = before.get(call, self._ticks)
-                if since < self._ticks:
-                    lasting.append((frame.f_code, since))
-            frame = frame.f_back
-        return lasting
 
 
 if hasattr(os, "register_at_fork"):

@@ -6,7 +6,7 @@ import linecache
 import traceback
 from collections.abc import Callable
 from pathlib import Path
-from types import CodeType, TracebackType
+from types import CodeType, FrameType, TracebackType
 from typing import Any
 
 import msgspec
@@ -29,6 +29,7 @@ from distlab.faults import AnyAction, Fault
 from distlab.grade.lab import EVENT_LIMIT, Part, Promise, Run, Stage
 from distlab.grade.limits.cpu_limit import RUN_LIMIT, Stuck
 from distlab.grade.limits.garbage import uncollected
+from distlab.grade.limits.long_calls import line_of
 from distlab.grade.problems import UNKNOWN_CAUSE, Frame, Problem, State
 from distlab.grade.project.layout import lab_names, root, solutions_folder
 from distlab.grade.runs.blame import Again, blamed, last_returned, start_of_unset
@@ -262,7 +263,8 @@ def problem_of(
     if isinstance(inner, Crossed):
         frames = inner.frames
     else:
-        frames = student_frames(inner.__traceback__, solution)
+        looping = inner.looping if isinstance(inner, Stuck) else None
+        frames = student_frames(inner.__traceback__, solution, looping)
     inner = source.explained(inner, solution.folders)
     kind = type(inner).__name__
     match inner:
@@ -278,11 +280,8 @@ def problem_of(
             state, kind = State.STUCK, Stuck.__name__
             text = "The script ran up to the time limit without waiting. Look for an infinite loop."
         case Stuck():
-            state, text, kind = (
-                State.STUCK,
-                "A handler did not return within the time limit. Look for an infinite loop.",
-                Stuck.__name__,
-            )
+            state, kind = State.STUCK, Stuck.__name__
+            text = f"{_unfinished(inner, frames)} within the time limit. Look for an infinite loop."
         case EndlessPrints():  # reported as STUCK, because further runs would be just as slow
             state, text = State.STUCK, headline(inner)
         case Runaway():
@@ -316,6 +315,16 @@ def problem_of(
     )
 
 
+def _unfinished(stuck: Stuck, frames: tuple[Frame, ...]) -> str:
+    """Say what did not end. A function is named only if it is known to have used the time."""
+    if stuck.looping is not None and frames:
+        if frames[-1].function == "<module>":
+            return f"The import of {Path(frames[-1].file).name} did not finish"
+        if frames[-1].function.isidentifier():  # not a lambda or a comprehension
+            return f"{frames[-1].function}() did not return"
+    return "Your code did not return"
+
+
 def with_last_answer(problem: Problem, solution: Solution, again: Again) -> Problem:
     """If a crash has no stack frames, add the student's function that returned last, and its result."""
     if problem.frames or problem.state is not State.CRASHED:
@@ -345,16 +354,25 @@ def definition(function: CodeType, solution: Solution) -> tuple[Frame, ...]:
     return (frame_at(function.co_filename, first, function.co_name),)
 
 
-def student_frames(tb: TracebackType | None, solution: Solution) -> tuple[Frame, ...]:
-    """Return the traceback's frames in the solution, outermost first. The middle of a deep recursion is omitted."""
-    calls = [(frame.f_code, line) for frame, line in traceback.walk_tb(tb)]
+def student_frames(
+    tb: TracebackType | None, solution: Solution, last: FrameType | None = None
+) -> tuple[Frame, ...]:
+    """Return the traceback's frames in the solution, outermost first, up to ``last``.
+
+    The middle of a deep recursion is omitted.
+    """
+    calls = []
+    for frame, line in traceback.walk_tb(tb):
+        calls.append((frame.f_code, line or line_of(frame)))
+        if frame is last:
+            break
     theirs = {
         code for code in {code for code, _ in calls} if _is_students(code.co_filename, solution)
     }
     places = [(code, line) for code, line in calls if code in theirs]
     if len(places) > 2 * ENDS:
         places = [*places[:ENDS], *places[-ENDS:]]
-    return tuple(frame_at(code.co_filename, line or 0, code.co_name) for code, line in places)
+    return tuple(frame_at(code.co_filename, line, code.co_name) for code, line in places)
 
 
 ENDS = 20

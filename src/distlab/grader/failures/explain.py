@@ -186,6 +186,10 @@ class Explainer:
 
         def same(performance: Performance) -> bool:
             other = performance.problem
+            if other is not None and problem.kind == other.kind == Stuck.__name__:
+                # The timer can strike at any line of a loop.
+                one, two = ([(f.file, f.function) for f in p.frames[-1:]] for p in (problem, other))
+                return one == two
             return other is not None and _signature(other) == wanted
 
         smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)

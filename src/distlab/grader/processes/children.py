@@ -15,6 +15,7 @@ import signal
 import threading
 from collections.abc import Callable, Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor, as_completed
+from contextvars import ContextVar
 from pathlib import Path
 from typing import BinaryIO
 
@@ -22,9 +23,11 @@ import msgspec
 
 from distlab.core.errors import HarnessBug
 from distlab.grade.limits.hang_detector import LOOK_EVERY, HangDetector
+from distlab.grade.limits.long_calls import Hang, Suspicion
 from distlab.grade.project.layout import NoSuchThing, root
 from distlab.grade.runs.perform import frame_at
 from distlab.grader.processes.external_files import add_external_files
+from distlab.grader.processes.hangs import Hangs
 from distlab.grader.processes.request import (
     Answer,
     Ask,
@@ -46,12 +49,16 @@ _PROGRAM = "distlab.grader.processes.child"
 _PIECE = 1 << 16
 """The maximum number of bytes per read."""
 
+_HANGS: ContextVar[Hangs | None] = ContextVar("hangs", default=None)
+"""The hangs of the enclosing block of :func:`open_children`."""
+
 
 class Children:
     """The running child processes. They end with this process."""
 
-    def __init__(self) -> None:
+    def __init__(self, hangs: Hangs | None = None) -> None:
         allow_many_files()
+        self._hangs = hangs or Hangs()
         self._servers: dict[tuple[str, str], ForkServer] = {}
         """The fork server for each (lab, hash seed) pair."""
         self._running: set[int] = set()
@@ -73,7 +80,8 @@ class Children:
         If the child dies, the student's stack frames are appended to ``last_frames`` when they are known.
         """
         verdict: Graded | None = None
-        with self._child(ask, hash_seed) as (child, reader, last_words):
+        known, note = self._hangs.for_child(ask)
+        with self._child(ask, hash_seed, known) as (child, reader, last_words):
             for answer in _answers(reader, child):
                 match answer:
                     case Progressed(done, of):
@@ -81,6 +89,8 @@ class Children:
                             progressed(done, of)
                     case Lost(promises):
                         on_lost(promises)
+                    case Suspicion() | Hang():
+                        note(answer)
                     case Judged(result, sample):
                         verdict = Graded(_unexplained(result), sample)
                     case Refused(text):
@@ -110,7 +120,7 @@ class Children:
             self._servers.popitem()[1].close()
 
     @contextlib.contextmanager
-    def _child(self, ask: Ask, hash_seed: str) -> Iterator[tuple[int, int, int]]:
+    def _child(self, ask: Ask, hash_seed: str, known: list[Hang]) -> Iterator[tuple[int, int, int]]:
         """Fork a child and send it the request. Yield its process ID, its reply pipe and its stack trace pipe."""
         # These children load the lab from a separate project, so their server must not preload the lab.
         lab = "" if isinstance(ask, TrySlips | FindReached) else ask.lab
@@ -127,7 +137,7 @@ class Children:
                 if self._closed:
                     raise KeyboardInterrupt
             with contextlib.suppress(BrokenPipeError), asking:
-                asking.write(msgspec.json.encode(ask))
+                asking.write(msgspec.json.encode((ask, known)))
             yield child, reader.fileno(), last_words.fileno()
 
     def _server(self, lab: str, hash_seed: str) -> ForkServer:
@@ -160,12 +170,19 @@ def _kill(child: int) -> None:
 
 
 @contextlib.contextmanager
-def open_children() -> Iterator[Children]:
-    """Yield a :class:`Children` object, and kill all its children when the block exits."""
-    children = Children()
+def open_children(on_suspicion: Callable[[str], None] | None = None) -> Iterator[Children]:
+    """Yield a :class:`Children` object, and kill all its children when the block exits.
+
+    ``on_suspicion`` receives a sentence about each call that may be an endless loop, possibly on another thread.
+    A nested block belongs to the same command, so it shares the outer block's callback and :class:`Hangs`.
+    """
+    hangs = _HANGS.get() or Hangs(on_suspicion)
+    children, outer = Children(hangs), _HANGS.get()
+    _HANGS.set(hangs)
     try:
         yield children
     finally:
+        _HANGS.set(outer)
         children.close()
 
 

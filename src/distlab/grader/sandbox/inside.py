@@ -33,6 +33,7 @@ from distlab.core.overlay import overlay, read_ahead
 from distlab.core.reserved import check_reserved
 from distlab.core.values import Message
 from distlab.grade.limits.breakpoints import ignore_breakpoints
+from distlab.grade.limits.long_calls import line_of
 from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.loading.import_rule import ImportRule, enforce
 from distlab.grade.runs.sandbox_errors import WORLD
@@ -104,6 +105,8 @@ class Inside:
         self._jobs: set[int] = set()
         """The handles of the generators that run jobs."""
         self._runs = 0
+        self._last_stack: list[tuple[FrameType, int]] | None = None
+        """The student's calls and their lines at the first request for the stack, innermost first."""
         self._students: tuple[str, ...] = ()
         self._others: frozenset[str] = frozenset()
         self._describer = Describer((), self.effect)
@@ -414,17 +417,26 @@ class Inside:
         line_number = numbers[0] if numbers else 0
         return (fr.Place(code.co_filename, line_number, code.co_name, by_others),)
 
-    def last_words(self, _: int, frame: FrameType | None) -> NoReturn:
-        """Signal handler: send the stack, and end the process, which has exceeded its time."""
+    def last_words(self, _: int, frame: FrameType | None) -> None:
+        """Signal handler: send the stack, and end the process, which has exceeded its time.
+
+        The first signal only records the stack. The calls that have returned by the second one do not hold the loop.
+        """
         sys.setrecursionlimit(sys.getrecursionlimit() + 1000)  # the program may be at the limit
+        stack = [
+            (each, line or line_of(each))
+            for each, line in traceback.walk_stack(frame)
+            if each.f_code.co_filename.startswith(self._students)
+        ]
+        if self._last_stack is None:
+            self._last_stack = stack
+            return
         signal.signal(signal.SIGVTALRM, signal.SIG_IGN)
-        places = []
-        while frame is not None:
-            if frame.f_code.co_filename.startswith(self._students):
-                places.append(
-                    fr.Place(frame.f_code.co_filename, frame.f_lineno, frame.f_code.co_name)
-                )
-            frame = frame.f_back
+        running = {each for each, _ in stack}
+        lasting = [call for call in self._last_stack if call[0] in running] or self._last_stack
+        places = [
+            fr.Place(each.f_code.co_filename, line, each.f_code.co_name) for each, line in lasting
+        ]
         try:
             self._channel.send(fr.Said([], fr.Hung(tuple(places[:50][::-1]))))
         finally:
