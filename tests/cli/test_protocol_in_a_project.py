@@ -264,6 +264,24 @@ def test_an_inherited_test_replays():
 
 
 @pytest.mark.system
+@pytest.mark.parametrize(
+    ("start", "reading"),
+    [
+        (["mine/search.py"], "assert sys.argv[1:] == ['a b', '--x']"),
+        (["mine/search.py"], "assert (sys.argv.pop(), sys.argv.pop()) == ('--x', 'a b')"),
+        (["-m", "mine.search"], "from . import sibling\nassert sys.argv[1:] == ['a b', '--x']"),
+    ],
+    ids=["arguments", "removed arguments", "module"],
+)
+def test_a_script_is_replayed_as_it_was_started(start, reading):
+    Path("mine").mkdir()
+    Path("mine/sibling.py").touch()
+    Path("mine/search.py").write_text(f"import sys\n{reading}\n{BLOCKS[0]}\ntest_counter()")
+    assert "BROKEN" in output(sys.executable, *start, "a b", "--x", PYTEST_CURRENT_TEST="")
+    assert "still broken" in output(*COMMAND, "replay", PYTEST_CURRENT_TEST="")
+
+
+@pytest.mark.system
 def test_a_summary_survives_the_serialization_of_its_report():
     """A worker of pytest-xdist sends its reports in this way, and shares no memory."""
     Path("conftest.py").write_text("""

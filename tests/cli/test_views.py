@@ -105,7 +105,7 @@ def test_the_lab_page_has_a_word_for_every_state() -> None:
         assert word in page
     assert "never happened: a majority was cut off" in page
     assert "seen in 600 runs: concurrent operations 63 %, drop 41 %" in page
-    assert "warning labs/lab3_register/register.py:3: time" in page
+    assert "warning  labs/lab3_register/register.py:3: time" in page
     assert "Begin in labs/lab3_register/register.py:20" in page
 
 

@@ -249,15 +249,13 @@ def test_gradescope_gets_its_two_scripts_and_all_that_they_run(tmp_path: Path) -
     assert (tmp_path / "a.zip").read_bytes() == first
 
 
-@pytest.mark.system
-def test_what_gradescope_runs_grades_a_submission(tmp_path: Path) -> None:
-    """The script itself, with its folders moved below a temporary one."""
+def on_gradescope(tmp_path: Path) -> dict:
+    """Run the script on ``autograder/submission``, with its folders moved below a temporary one."""
     run(PROJECT, "gradescope", "--lab", "0", "--part", "a", "--out", str(tmp_path / "a.zip"))
     source = tmp_path / "autograder/source"
     with zipfile.ZipFile(tmp_path / "a.zip") as archive:
         archive.extractall(source)
     (tmp_path / "autograder/results").mkdir()
-    copytree(PROJECT / "labs/lab0_rpc", tmp_path / "autograder/submission")  # single files
     program = source / "distlab/.venv/bin/distlab"
     program.parent.mkdir(parents=True)
     program.write_text(f'#!/bin/sh\nexec {sys.executable} -m distlab "$@"\n')
@@ -269,7 +267,31 @@ def test_what_gradescope_runs_grades_a_submission(tmp_path: Path) -> None:
     environment.pop("DISTLAB_ROOT", None)
     done = subprocess.run(["bash", "-c", script], env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stdout + done.stderr
-    found = json.loads((tmp_path / "autograder/results/results.json").read_text())
+    return json.loads((tmp_path / "autograder/results/results.json").read_text())
+
+
+@pytest.mark.system
+@pytest.mark.parametrize(
+    ("name", "content"),
+    [
+        ("essay.pdf", b"%PDF-1.4"),
+        ("work.zip", b"PK\3\4" + bytes(40)),
+        ("work.tar.gz", b"\x1f\x8b\x08"),
+    ],
+)
+def test_gradescope_shows_why_an_upload_is_refused(tmp_path: Path, name, content) -> None:
+    (tmp_path / "autograder/submission").mkdir(parents=True)
+    (tmp_path / "autograder/submission" / name).write_bytes(content)
+    found = on_gradescope(tmp_path)
+    assert found["score"] == 0
+    assert name in found["output"]
+    assert "submit" in found["output"]
+
+
+@pytest.mark.system
+def test_what_gradescope_runs_grades_a_submission(tmp_path: Path) -> None:
+    copytree(PROJECT / "labs/lab0_rpc", tmp_path / "autograder/submission")  # single files
+    found = on_gradescope(tmp_path)
     assert [test["status"] for test in found["tests"]] == ["failed"] * len(found["tests"])
     assert {test["extra_data"]["state"] for test in found["tests"]} == {"not started"}
 
@@ -328,6 +350,14 @@ def test_what_classroom_50_runs_writes_all_fields_and_names_an_unpacked_solution
         "owner": "ada", "submission": "submit/1", "commit": "c", "release": "r", "review": "c",
         "score": 15, "max-score": 15,
     }  # fmt: skip
+
+    (work / "echo.py").write_text("raise ValueError('```\\n# @everyone <b>\\r[x](y)')")
+    subprocess.check_output(command, cwd=work.parents[1], env=os.environ | runner)
+    body = (tmp_path / "checkout/release-body.md").read_text()
+    assert body.count("where: labs/lab0_rpc/echo.py:1") == 1
+    quoting = [line for line in body.splitlines() if "@everyone" in line or "[x]" in line]
+    assert quoting
+    assert all(line.startswith("    ") for line in quoting)
 
 
 @pytest.mark.system

@@ -65,7 +65,7 @@ class _Steps:
     def most_relevant(self, room: int, cause: int) -> list[Text]:
         """Return the marked steps, and as many others as fit. Then spend the remaining lines on them."""
         rows = self._rows
-        marked = {place for place, row in enumerate(rows) if row.is_decisive or row.event == cause}
+        marked = {n for n, row in enumerate(rows) if row.is_decisive or 0 < row.event == cause}
         by_relevance = sorted(
             range(len(rows)), key=lambda place: (place not in marked, rows[place].rank, -place)
         )[:room]
