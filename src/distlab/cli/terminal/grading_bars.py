@@ -67,7 +67,8 @@ class Progress:
 
 def show_suspicion(sentence: str) -> None:
     """Print a line immediately. While a progress display is shown, Rich prints standard error above it."""
-    print(sentence, file=sys.stderr, flush=True)
+    sys.stderr.write(f"{sentence}\n")
+    sys.stderr.flush()
 
 
 def verdict_so_far(step: Step) -> str:

@@ -52,7 +52,7 @@ class Hangs:
 
 
 def _decides_points(ask: Ask) -> bool:
-    """Comparisons with the student's own modules keep nothing, and a terminal's grading with fewer runs is not stored."""
+    """A comparison with the student's own modules is not stored, and nor is a terminal's grading with fewer runs."""
     return isinstance(ask, GradePart) and ask.keep and not (ask.defers and ask.runs is not None)
 
 
