@@ -33,6 +33,7 @@ LAB = Lab(
         runs_on_hosts=True,
         modules=(
             "playground",
+            "shared.cleaning",
             "shared.client",
             "shared.compression",
             "shared.controllers",

@@ -20,6 +20,8 @@ from tests.live.helpers import ask, probe
 from tests.live.json_client import call, connected
 from tests.programs.mirror import Fill, Mirror, Reflect
 
+pytestmark = pytest.mark.system
+
 CLUSTER = Cluster({"a": Member(Mirror), "b": Member(Mirror)})
 
 
@@ -45,7 +47,6 @@ def reflect(**args):
     return json.dumps({"node": "a", "op": "Reflect", "args": args}).encode()
 
 
-@pytest.mark.system
 def test_arguments_and_results_keep_their_values(socket):
     args = {
         "anything": {"$class": "os:system", "é": [1.5, None]},
@@ -150,7 +151,6 @@ def test_an_operation_outlives_its_client(endpoint, socket, live):
     assert call(socket, "a", "Release")["outcome"] == "Ok"
 
 
-@pytest.mark.system
 def test_a_waiting_client_learns_that_the_cluster_was_stopped():
     with Live(CLUSTER) as live, ControlSocket(live) as control, connected(control.endpoint) as own:
         own.send_json({"node": "a", "op": "Hold"})
@@ -189,7 +189,6 @@ def test_large_results_are_not_kept_for_a_client_that_does_not_read(
         assert {slow.recv_json()["outcome"] for _ in range(20)} == {"Ok", "Info"}
 
 
-@pytest.mark.system
 @pytest.mark.parametrize("count", [2000, 100_000])
 @pytest.mark.parametrize("way", ["json", "python"])
 def test_calls_do_not_grow_the_supervisors_memory(socket, live, way, count):
@@ -219,7 +218,6 @@ os._exit(0)
 """
 
 
-@pytest.mark.system
 @pytest.mark.skipif(os.getuid() != 0, reason="only root can become another user")
 def test_another_user_cannot_connect_whatever_the_umask(live):
     def connect_as(user):

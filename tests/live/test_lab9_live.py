@@ -7,6 +7,8 @@ from distlab.grade.live import perform
 from distlab.grade.solution import load_lab, load_whole
 from distlab.trace import Kind, Trace
 
+pytestmark = pytest.mark.system
+
 
 @pytest.fixture(scope="module")
 def finished(tmp_path_factory):
@@ -21,7 +23,6 @@ def finished(tmp_path_factory):
     return report, runs[0], live.judge
 
 
-@pytest.mark.system
 def test_the_reference_passes_although_servers_and_raft_nodes_are_killed(finished):
     report, run, _ = finished
     assert report.is_passed, report

@@ -17,6 +17,8 @@ from distlab.live.system.forkserver import ForkServer
 from tests.live.helpers import COUNTER, KV, eventually, processes
 from tests.programs import wrong
 
+pytestmark = pytest.mark.system
+
 ROOT = Path(__file__).parents[2]
 
 PROGRAM = """
@@ -141,8 +143,6 @@ def test_no_process_remains_after_kill_9_of_the_supervisor(run: Runs, how: str) 
 SLEEPER = """
 import time
 import distlab.live.system.parent_death
-
-pytestmark = pytest.mark.system
 
 def prepare():
     distlab.live.system.parent_death._libc = None
