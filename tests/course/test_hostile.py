@@ -12,6 +12,7 @@ from distlab.course.classroom.course import Record
 from distlab.course.classroom.submissions import Submission
 from tests.course.test_class import SOURCE
 from tests.grade.toygrader import reference, tree
+from tests.sizes import size
 
 FILES = sorted((Path(__file__).parents[1] / "hostile").glob("*.py"))
 PROGRAMS = {file.stem: file.read_text() for file in FILES}
@@ -38,19 +39,35 @@ class Keeper(Node):
         return self.kept
 """
 HONEST = ("a-honest", "zz-honest")
+SILENT = {name for name, text in PROGRAMS.items() if "# says: did not return" in text}
+SILENT -= {"endless_loop", "endless_log"}
+"""These hang without a message, so a shorter limit gives the same verdict. One plain loop keeps the full limit."""
+SHORT_LIMITS = """
+from distlab.grader.sandbox import link
+link.RUN_LIMIT, link.SILENCE_AGAIN, link.LAST_WORDS, link.STILL_LOOKS = 1.0, 0.3, 0.3, 200
+"""
 
 
 @pytest.fixture(scope="module")
 def records(request, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Record]:
-    """Grade the submissions of all selected tests, and the honest ones, as one class."""
+    """Grade the submissions of all selected tests."""
     cases = [item for item in request.session.items if item.path == request.path]
-    chosen = {item.callspec.id for item in cases if hasattr(item, "callspec")}
-    place = tmp_path_factory.mktemp("hostile")
-    tree(place / "project")
+    chosen = {item.callspec.id for item in cases if hasattr(item, "callspec")} | {*ALSO}
+    short = size(SILENT, set())
+    return {
+        **graded(tmp_path_factory.mktemp("hostile"), chosen - short, ""),
+        **graded(tmp_path_factory.mktemp("silent"), chosen & short, SHORT_LIMITS),
+    }
+
+
+def graded(place: Path, chosen: set[str], settings: str) -> dict[str, Record]:
+    """Grade these submissions and the honest ones as one class. The lab's definition ends with ``settings``."""
+    with (tree(place / "project") / "grading/lab9_toy/__init__.py").open("a") as definition:
+        definition.write(settings)
     programs = {
         name: text + (WRONG if "class Keeper" not in text else "")
         for name, text in PROGRAMS.items()
-        if name in chosen or name in ALSO
+        if name in chosen
     }
     for name, text in {**programs, **dict.fromkeys(HONEST, reference())}.items():
         file = place / "in" / name / "labs/lab9_toy/keeper.py"

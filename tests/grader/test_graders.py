@@ -1,6 +1,7 @@
 """Test the graders: correct solutions pass, every mutant is caught, and skeletons are reported as not started.
 
-Both solutions and the mutants get the students' budget. The variants get no random runs.
+Both solutions and the mutants get the students' budget. The variants get no random runs, and those of the later
+labs are in ``test_later_variants.py``.
 """
 
 from collections import Counter
@@ -8,6 +9,7 @@ from functools import cache
 
 import pytest
 
+from distlab.grade.project.layout import lab_number
 from distlab.grade.rules import own_invariants
 from distlab.grade.solution import lab_names, load_lab, load_solution, root
 from distlab.grader.planted.verify_mutant import Kill, is_shown_by
@@ -23,12 +25,14 @@ from distlab.grader.stages.known_failures import listed
 pytestmark = pytest.mark.system
 
 LABS = lab_names(with_drafts=True)
+LATER = [lab for lab in lab_names() if lab_number(lab) > 5]
+"""The labs after the core path."""
 
 
 @cache
 def results(lab: str) -> list[SolutionResult | Kill | StepsVerified]:
     """Verify a lab once for all its tests."""
-    return list(verify([lab], runs=None, quick=True))
+    return list(verify([lab], runs=None, quick=True, most_variants=0 if lab in LATER else None))
 
 
 @pytest.mark.parametrize("lab", LABS)
@@ -37,7 +41,8 @@ def test_the_solutions_and_the_variants_pass_every_part(lab: str) -> None:
     definition = load_lab(lab)
     load_solution(definition, definition.parts[0], "reference")
     programs = {(name, p.code) for name in correct_solutions(definition) for p in definition.parts}
-    programs |= {(name, p.code) for p in definition.parts for name in variants_of(definition, p)}
+    for part in () if lab in LATER else definition.parts:
+        programs |= {(name, part.code) for name in variants_of(definition, part)}
     assert {(a.solution, a.part) for a in solutions} == programs
     assert {v.part for v in definition.variants()} <= {p.code for p in definition.parts}
     wrong = [
