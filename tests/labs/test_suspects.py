@@ -1,4 +1,4 @@
-"""Reports name faulty functions that neither coverage nor a replacement singles out."""
+"""Reports name faulty functions in programs that are written differently from the reference."""
 
 import shutil
 
@@ -35,11 +35,12 @@ def cause_with(tmp_path, monkeypatch):
 def test_the_handler_of_a_late_acknowledgement_is_the_first_suspect(cause_with, isolation):
     edits = {"theirs.merged(self.entries.get(theirs.key, theirs)) == theirs": "ticket is None"}
     cause = cause_with("lab10_leaderless", "D", "versions.py", edits, isolation)
-    assert cause.places[0].function == "on_holding"
-    assert "reply to an old Offer" in cause.notes[0]
+    place, note = next(each for each in cause.noted() if each[0].function)
+    assert place.function == "on_holding"
+    assert "reply to an old Offer" in note
 
 
-def test_the_helper_whose_table_is_not_synced_is_named_with_its_caller(cause_with):
+def test_a_correct_helper_is_not_named_with_the_caller_that_omits_its_sync(cause_with):
     edits = {"sync(*written, TABLES)": "sync(*written * (merge is minor_merge), TABLES)"}
     cause = cause_with("lab9_store", "B", "merges.py", edits)
-    assert [place.function for place in cause.places] == ["run_merge", "major_merge"]
+    assert [place.function for place in cause.places] == ["run_merge"]

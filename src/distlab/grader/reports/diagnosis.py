@@ -89,7 +89,8 @@ def _of_cause(broken: Break, cause: Cause, story: Story | None, shows_ours: bool
         case Basis.FILE:
             evidence = f"With our version of this file, {cured}. No single function was found."
             file = Place("File", Frame(first.file, 1, "", ""), evidence)
-            return [file, *(Place("Maybe", *each) for each in others)]
+            seen = [each for each in _last_seen(broken) if each.frame.file == first.file]
+            return [file, *([Place("Maybe", *each) for each in others] or seen)]
         case Basis.VALUE:
             values = cause.noted() if cause.is_tested else ()
             return [Place("Value", *each, is_line=True) for each in values]

@@ -101,7 +101,7 @@ class Break(Struct, frozen=True):
     printed: tuple[str, ...] = ()
     """The last lines that the program printed in the failed test (:mod:`distlab.grader.failures.prints`)."""
     cause: Cause | None = None
-    """The likely cause (:mod:`distlab.grader.failures.cause`). None if it is unknown, or a traceback shows it."""
+    """The cause (:mod:`distlab.grader.failures.cause`). None if it is unknown, or a traceback shows it."""
     steps: tuple[str, ...] = ()
     """For a unit test: its steps before the failure, oldest first. Older results have them in ``reason``."""
     plot: Plot | None = None

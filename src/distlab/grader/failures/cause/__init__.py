@@ -1,1 +1,1 @@
-"""Finds the function in the student's files that most likely caused a failure (:mod:`.locator`)."""
+"""Finds the function in the student's files that caused a failure (:mod:`.locator`)."""

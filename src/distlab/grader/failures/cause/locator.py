@@ -134,7 +134,7 @@ class Locator:
     ) -> Break:
         """Return the failure with its cause, if one is found. ``recording`` is the scenario's run.
 
-        A decisive function that an experiment has cleared is removed, unless the report has a cause to show instead.
+        A decisive function that an experiment has cleared is removed, unless the report names another function instead.
         """
         if self._solution.name != "own" or self._part.has_free_design:
             return broken
@@ -142,12 +142,14 @@ class Locator:
             cause, cleared = None, set[Function]()
             if not self._solution.is_sandboxed and HAS_COPIES and self._reference.files:
                 cause, cleared = self._by_experiment(promise, test, broken.decisive, recording)
-            if cause is not None:
+            if cause is not None and cause.basis is not Basis.FILE:
                 return replace(broken, cause=cause)
             if recording is not None:
                 broken = self._from_run(broken, promise, recording, cleared)
             named = broken.decisive[-1:] if isinstance(test, UnitTest) else broken.decisive[:1]
-            return replace(broken, decisive=()) if _among(named, cleared) else broken
+            if _among(named, cleared):
+                broken = replace(broken, decisive=())
+            return replace(broken, cause=_with_fact(cause, broken.cause)) if cause else broken
         return broken
 
     def _by_experiment(
@@ -582,6 +584,16 @@ def _of_file(file: str, remaining: Sequence[Function]) -> Cause:
     note = "It ran, and no experiment could clear it."
     places = (frame_at(file, 1, ""), *map(_definition, named))
     return Cause(places, Basis.FILE, notes=("", *[note] * len(named)), is_tested=True)
+
+
+def _with_fact(of_file: Cause, fact: Cause | None) -> Cause:
+    """Put a fact about the run before the file's other functions, if it concerns that file."""
+    (file, _), *others = of_file.noted()
+    if fact is None or fact.places[0].file != file.file:
+        return of_file
+    notes = dict(fact.noted())
+    notes |= {place: note for place, note in others if place not in notes}
+    return replace(of_file, places=(file, *notes), notes=("", *notes.values()))
 
 
 def _neighbors(scenario: Scenario) -> list[Scenario]:
