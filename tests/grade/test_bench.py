@@ -182,3 +182,15 @@ def test_the_last_story_decodes_the_bytes_in_messages() -> None:
         "0 ms: Frame(data=[7]) from client",
         "   sends Frame(data=[7, 7]) to client",
     )
+
+
+def test_a_flood_of_equal_messages_shares_one_copy(monkeypatch: pytest.MonkeyPatch) -> None:
+    class Floods(Node):
+        def on_start(self) -> None:
+            for number in (1, 1, 1, 1, 2):
+                self.send(Address("peer"), Told(number))
+
+    monkeypatch.setattr(unit_tests, "_MANY_EFFECTS", 2)
+    said = Bench(Floods).said()
+    assert said == [*[Told(1)] * 4, Told(2)]
+    assert said[1] is said[3]

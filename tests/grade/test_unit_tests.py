@@ -119,6 +119,25 @@ def test_the_last_call_is_the_one_that_returned_the_iterator(name: str, taken: i
     assert (found.function.co_name, found.account) == (name, ("count = 3", "returned an iterator"))
 
 
+@pytest.mark.parametrize(
+    ("body", "outcome"),
+    [
+        ("raise ValueError", "raised an exception"),
+        ("try: int('x')\n    finally: pass", "raised an exception"),
+        ("try: int('x')\n    except ValueError: pass", "returned None"),
+        ("return None", "returned None"),
+    ],
+)
+def test_a_call_that_raised_is_not_said_to_have_returned(body: str, outcome: str) -> None:
+    lab = load_lab("lab0")
+    solution = load_solution(lab, lab.parts[0], "reference")
+    program = {}
+    exec(compile(f"def f():\n    {body}", str(solution.folders[0] / "f.py"), "exec"), program)
+    found = last_returned(solution, lambda _: program["f"]())
+    assert found is not None
+    assert (found.outcome, found.account) == (outcome, (outcome,))
+
+
 def test_a_unit_test_without_a_node_does_not_tell_the_story_of_an_earlier_one() -> None:
     Bench(Server)
     assert last_story()

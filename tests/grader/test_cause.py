@@ -1,5 +1,6 @@
-"""A failure report names the function that caused the failure, and says how certain that is."""
+"""A failure report names a function only on evidence, and says what the evidence is."""
 
+import re
 import shutil
 import sys
 from types import ModuleType
@@ -7,23 +8,24 @@ from types import ModuleType
 import pytest
 from msgspec.structs import replace
 
-from distlab.cli.views.cause import cause_heading
+from distlab import check
 from distlab.cli.views.explained import explained
 from distlab.cli.views.failure import FailureScreen
 from distlab.core import MS
 from distlab.course.pages.lab_tables import labs_of
-from distlab.faults import Survival
+from distlab.faults import At, Crash, Survival
 from distlab.grade.scenario import Call
 from distlab.grade.schedules import power_cut, scenario
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.engine.replay import replay
-from distlab.grader.failures.cause import locator, ranking
-from distlab.grader.failures.cause.coverage import Block, Coverage, Function
-from distlab.grader.failures.cause.ranking import Sample, suspicious_line
+from distlab.grader.failures.cause import locator
+from distlab.grader.failures.cause.coverage import Coverage
 from distlab.grader.failures.counterexample import load, trace_file
+from distlab.grader.failures.explain import Explainer, Found
+from distlab.grader.reports.diagnosis import places_of
 from distlab.grader.reports.exports import to_gradescope
-from distlab.grader.reports.result import Basis, State
+from distlab.grader.reports.result import Basis, Break, State
 from distlab.grader.sandbox.copies import in_copy
 from distlab.trace.files import read
 from distlab.trace.story import story_of
@@ -116,13 +118,34 @@ def test_the_function_whose_replacement_cures_the_run_is_named(grade, source, fu
     assert place.code == source.splitlines()[place.line - 1].strip()
 
 
-def test_the_story_has_the_first_step_that_differs_from_the_cured_run(grade):
+def shown(part):
+    return [(place.label, place.frame.function) for place in places_of(part.promises[0].broken)]
+
+
+def test_the_story_has_the_step_that_decides_the_failure(grade):
     broken = grade(NO_SYNC).promises[0].broken
     trace, head = read(trace_file(broken.counterexample).read_bytes())
     assert "Put" in repr(trace.by_id()[broken.cause.event].what)
     story = story_of(head)
     number = [row.event for row in story.rows].index(broken.cause.event) + 1
-    assert f"step {number}" in cause_heading(broken, story)
+    assert f"At step {number}," in places_of(broken, story)[0].evidence
+
+
+def test_what_our_function_does_is_shown_only_on_request(grade):
+    broken = grade(NO_SYNC).promises[0].broken
+    assert "syncs" in places_of(broken, shows_ours=True)[0].evidence
+    assert "sync" not in places_of(broken)[0].evidence
+
+
+def test_a_function_with_an_added_parameter_is_named_and_not_its_caller(grade):
+    source = NO_SYNC.replace("write(put)", "write(sender, put)")
+    source = source.replace("self, record: Put", "self, sender: Address, put: Put")
+    assert shown(grade(source.replace('"wal", record', '"wal", put'))) == [("Cause", "write")]
+
+
+def test_a_cause_quotes_no_line(grade):
+    (place,) = places_of(grade(KEEPS_TWICE).promises[0].broken)
+    assert (place.label, place.code) == ("Cause", "")
 
 
 def test_a_faulty_helper_that_the_reference_lacks_is_named_with_its_caller(grade):
@@ -132,57 +155,61 @@ def test_a_faulty_helper_that_the_reference_lacks_is_named_with_its_caller(grade
 
 def test_with_other_state_than_the_reference_only_the_file_is_certain(grade):
     part = grade(KEEPS_TWICE.replace("kept", "ids"))
-    assert (cause_of(part).basis, names(part)[0]) == (Basis.FILE, "on_put")
+    assert shown(part)[0] == ("File", "")
+    assert not any(place.is_implicated for place in places_of(part.promises[0].broken))
+
+
+def test_a_fact_about_the_run_is_kept_if_only_the_file_is_certain(grade):
+    source = NO_SYNC.replace("kept", "ids").replace("write(", "persist(")
+    file, fact, *_ = places_of(grade(source).promises[0].broken)
+    assert (file.label, fact.frame.function) == ("File", "persist")
+    assert "sync" in fact.evidence
 
 
 @pytest.mark.parametrize("missing", ["reference", "fork"])
-def test_coverage_alone_finds_the_line(grade, tmp_path, monkeypatch, missing):
+def test_without_experiments_only_the_handler_is_named(grade, tmp_path, monkeypatch, missing):
     if missing == "fork":
         monkeypatch.setattr(locator, "HAS_COPIES", False)
     else:
         shutil.rmtree(tmp_path / "grading/lab9_toy/reference")
-    cause = cause_of(grade(KEEPS_TWICE))
-    assert cause.basis is Basis.COVERAGE
-    assert KEEPS_TWICE.splitlines()[cause.places[0].line - 2].strip() == "else:"
+    assert shown(grade(KEEPS_TWICE)) == [("Handler", "on_put")]
 
 
-def test_without_a_reference_a_restart_points_to_on_start(grade, tmp_path):
-    shutil.rmtree(tmp_path / "grading/lab9_toy/reference")
-    notes = {place.function: note for place, note in cause_of(grade(FORGETS)).noted()}
-    assert "server restarted" in notes["on_start"]
-
-
-@pytest.mark.parametrize(("weights", "count"), [((5, 3, 2), 3), ((90, 6, 4), 2), ((1,) * 12, 2)])
-def test_a_third_suspect_needs_evidence(weights, count):
-    weight = {Function("labs.a", f"f{n}", "a.py", n): each for n, each in enumerate(weights)}
-    assert ranking.shortlist(weight, (), (), ()) == list(weight)[:count]
+def test_a_handler_that_is_the_same_as_ours_is_not_named(grade, monkeypatch):
+    monkeypatch.setattr(locator, "TRIAL_EVENTS", 0)
+    source = toygrader.reference().replace('"wal", Put)]', '"wal", Put)][1:]')
+    assert "on_put" not in [function for _, function in shown(grade(source))]
 
 
 @pytest.mark.system
 @pytest.mark.parametrize(
-    ("source", "function"),
+    ("source", "label", "function"),
     [
-        (NO_SYNC, "write"),
-        (KEEPS_TWICE, "on_put"),
-        (FORGETS, "on_start"),
-        (FORGETS.replace("Keeper(", "Base(") + "class Keeper(Base): pass\n", "on_start"),
+        (NO_SYNC, "fact", "write"),
+        (KEEPS_TWICE, "handler", "on_put"),
+        (
+            KEEPS_TWICE.replace("Keeper(", "Base(") + "class Keeper(Base): pass\n",
+            "handler",
+            "on_put",
+        ),
     ],
-    ids=["unsynced write", "decisive step", "recovery", "inherited recovery"],
+    ids=["unsynced write", "decisive step", "inherited handler"],
 )
-def test_feedback_from_the_sandbox_names_a_suspect(tmp_path, source, function):
+def test_feedback_from_the_sandbox_names_a_place(tmp_path, source, label, function):
     report = toygrader.grade(toygrader.tree(tmp_path, source), isolation="sealed")
-    assert names(report.labs[0].parts[0])[0] == function
-    line = source[: source.index(f"def {function}")].count("\n") + 1
+    place = rf"(?i){label}:(</b>)? labs/lab9_toy/keeper.py:\d+, in {function}"
     for feedback in (to_gradescope(report), labs_of(report)):
-        assert f"possible cause: labs/lab9_toy/keeper.py:{line}, in {function}" in feedback
+        assert re.search(place, feedback)
+        assert "cause:" not in feedback.lower()
 
 
-def cause_of_only_failure(*faults):
+def cause_of_only_failure(*faults, ids=(7,)):
     _, part, solution = loaded()
     solution.module("keeper")
-    run = scenario(Call(0, "client", "Keep", {"id": 7}), faults=faults, heal_at=200 * MS)
+    calls = (Call(10 * MS * n, "client", "Keep", {"id": id}) for n, id in enumerate(ids))
+    run = scenario(*calls, faults=faults, heal_at=200 * MS)
     part = replace(part, schedules=(), generate=None)
-    return locator.Locator(part, solution).cause(part.promises[0], run)
+    return locator.Locator(part, solution).located(Break("", ""), part.promises[0], run).cause
 
 
 def test_a_replacement_that_only_avoids_the_fault_is_no_cure(grade, tmp_path):
@@ -193,29 +220,62 @@ def test_a_replacement_that_only_avoids_the_fault_is_no_cure(grade, tmp_path):
     assert [place.function for place in cause.places] == ["on_start"]
 
 
-def overlooked_beside(name):
-    _, part, solution = loaded()
-    solution.module("keeper")
-    finder = locator.Locator(part, solution)
-    functions = list(finder._coverage.sources)
-    chosen = [function for function in functions if function.short_name == name]
-    return [function.short_name for function in finder._overlooked(chosen, functions)]
+@pytest.fixture
+def locate(grade, tmp_path):
+    """A function that returns the cause of the failure of one run, with a put for each ID."""
+
+    def locate(source, *faults, ids=(7,)):
+        (tmp_path / "labs/lab9_toy/keeper.py").write_text(source)
+        return in_copy(cause_of_only_failure, *faults, ids=ids)
+
+    return locate
 
 
-@pytest.mark.parametrize(
-    ("in_helper", "suspect", "overlooked"),
-    [
-        ("self.kept.append(0)", "on_put", ["write"]),
-        ("self.kept.append(0)", "probe", []),
-        ("pass", "probe", ["on_put"]),
-    ],
-    ids=["helper of a suspect", "change left to a helper", "omitted change"],
-)
-def test_changes_of_state_add_suspects(grade, tmp_path, in_helper, suspect, overlooked):
-    source = KEEPER.replace("self.kept += [put.id]", "pass")
-    source = source.replace('self.disk.sync("wal", "/")', in_helper)
-    (tmp_path / "labs/lab9_toy/keeper.py").write_text(source)
-    assert in_copy(overlooked_beside, suspect) == overlooked
+POWER_CUT = At(50 * MS), Crash("server", 10 * MS, Survival.NOTHING)
+
+
+def test_a_cure_that_also_changes_the_traffic_counts_if_there_is_no_other(locate):
+    answer = "        self.send(sender, Stored(put.id))\n"
+    source = KEEPER.replace(answer, answer * 2).replace("self.write(put)", "pass")
+    cause = locate(source, POWER_CUT)
+    assert (cause.basis, cause.places[0].function) == (Basis.FUNCTION, "on_put")
+
+
+def test_the_last_of_many_functions_is_found_within_the_budget(locate, tmp_path, monkeypatch):
+    def with_helpers(source, body):
+        calls = "".join(f"        self.note{n}()\n" for n in range(24))
+        helpers = "".join(f"\n    def note{n}(self):\n        {body}\n" for n in range(24))
+        return source.replace("        self.send(", f"{calls}        self.send(") + helpers
+
+    (tmp_path / "grading/lab9_toy/reference/keeper.py").write_text(with_helpers(KEEPER, "pass"))
+    monkeypatch.setattr(locator, "TRIAL_EVENTS", 16 * (locator.FORK_COST + locator.RUN_COST))
+    monkeypatch.setattr(locator.Locator, "_ranked", by_name)
+    cause = locate(with_helpers(NO_SYNC, "return"), POWER_CUT)
+    assert [place.function for place in cause.places] == ["write"]
+
+
+def by_name(self, *_):
+    different = (
+        f for f, text in self._coverage.sources.items() if text != self._reference.source(f)
+    )
+    return sorted(different, key=lambda function: function.name)
+
+
+def test_a_harmless_difference_in_an_earlier_call_is_not_described(locate):
+    source = KEEPER.replace(
+        "self.kept += [put.id]", "self.kept[:0] = [put.id] * (1 + (put.id == 3))"
+    )
+    assert locate(source, ids=(1, 2, 3, 4)).call.startswith("for put=Put(id=3)")
+
+
+def test_a_field_that_the_failure_does_not_need_is_not_described(locate, tmp_path):
+    source = KEEPER.replace("    kept: list[int]\n", "    kept: list[int]\n    seen: int\n")
+    source = source.replace("super().on_start()", "self.seen = 0")
+    ours = source.replace("        self.send(", "        self.seen += 1\n        self.send(")
+    (tmp_path / "grading/lab9_toy/reference/keeper.py").write_text(ours)
+    contrast = locate(source.replace("+= [put.id]", "+= [put.id] * 2")).contrast
+    assert "self.kept" in contrast
+    assert "seen" not in contrast
 
 
 def test_a_failed_unit_test_has_a_cause(grade):
@@ -224,6 +284,65 @@ def test_a_failed_unit_test_has_a_cause(grade):
     )
     assert not part.promises[0].broken.counterexample
     assert names(part) == ["on_put"]
+
+
+PROVIDED = """
+from distlab.core import Address, Node
+from labs.lab9_toy.protocol import Put
+
+
+class Base(Node):
+    role: str
+    slot: int
+
+    def on_put(self, put: Put, sender: Address) -> None:
+        if self.role == "leader":
+            slot = self.slot
+            [0][slot]
+"""
+SUPPLIES = """
+from labs.lab9_toy.base import Base
+
+
+class Keeper(Base):
+    def on_start(self) -> None:
+        self.role = "leader"
+        self.slot = 5
+"""
+
+
+def test_a_crash_in_provided_code_names_only_the_values_that_its_statement_uses(grade, tmp_path):
+    for folder in ("labs/lab9_toy", "grading/lab9_toy/given"):
+        (tmp_path / folder / "base.py").write_text(PROVIDED)
+    places = places_of(grade(SUPPLIES).promises[0].broken)
+    assert [place.code for place in places if place.label == "Value"] == ["self.slot = 5"]
+
+
+def test_minimizing_keeps_the_violation_that_was_found(grade, tmp_path):
+    source = KEEPER.replace("+= [put.id]", "+= [put.id] * (2 if len(self.seen) > 1 else 0)")
+    source = source.replace("    kept: list[int]\n", "    kept: list[int]\n    seen: set[int]\n")
+    source = source.replace("super().on_start()", "self.seen = set()")
+    source = source.replace(
+        "        if self.kept", "        self.seen.add(put.id)\n        if self.kept"
+    )
+    (tmp_path / "labs/lab9_toy/keeper.py").write_text(source)
+    assert in_copy(minimized_duplicate).size.startswith("2 operations")
+
+
+def minimized_duplicate():
+    """With one put, the promise is violated too, but in another way."""
+
+    def kept_once(run):
+        kept = run.probes["server"]
+        return check.broken("The server holds copies." if kept else "Nothing was stored.")
+
+    lab, part, solution = loaded()
+    promise = replace(part.promises[0], judge=kept_once, unit_tests=())
+    part = replace(part, promises=(promise,), schedules=(), generate=None)
+    solution.name = "reference"  # so that the violation needs no second opinion
+    run = scenario(*(Call(10 * MS * n, "client", "Keep", {"id": n}) for n in range(4)))
+    explainer = Explainer(lab, part, solution, 1, "reference", lambda: None)
+    return explainer.smaller(Found(Break("", ""), run, promise))
 
 
 def test_a_crash_keeps_its_traceback(grade):
@@ -235,10 +354,10 @@ def test_a_crash_keeps_its_traceback(grade):
 def test_an_error_in_the_locator_loses_only_the_cause_and_is_reported(grade, monkeypatch):
     whole = grade(NO_SYNC).promises[0]
     monkeypatch.setattr(locator, "weights", lambda *arguments: 1 / 0)
-    partial = grade(NO_SYNC).promises[0]
-    (error,) = partial.broken.unexplained
+    lacking = grade(NO_SYNC).promises[0]
+    (error,) = lacking.broken.unexplained
     assert error.startswith("look for the cause (ZeroDivisionError")
-    assert partial == replace(whole, broken=replace(whole.broken, cause=None, unexplained=(error,)))
+    assert lacking == replace(whole, broken=replace(whole.broken, cause=None, unexplained=(error,)))
 
 
 def test_a_replay_names_the_same_cause(grade):
@@ -253,7 +372,7 @@ def test_the_terminal_and_the_page_show_the_cause(tmp_path):
     part = lab.parts[0]
     lines = FailureScreen(report, lab, part, part.promises[0]).render(100)
     assert "labs/lab9_toy/keeper.py:18, in write" in "\n".join(line.plain for line in lines)
-    assert "labs/lab9_toy/keeper.py:18</a> in write" in explained(part)
+    assert "labs/lab9_toy/keeper.py:18, in write</a>" in explained(part)
 
 
 def test_measuring_coverage_leaves_the_functions_as_they_were(tmp_path):
@@ -267,12 +386,3 @@ def test_measuring_coverage_leaves_the_functions_as_they_were(tmp_path):
         assert module.sign(5) == 1
     assert [block.line for block in hits] == [2, 4]
     assert module.sign.__code__ is code
-
-
-@pytest.mark.parametrize(("passing", "line"), [(0, 12), (3, 10)])
-def test_a_line_that_passing_tests_execute_too_is_not_blamed(passing, line):
-    function = Function("labs.admission", "Frontend.attempt_ended", "admission.py", 10)
-    entry, retry = Block(function, 11, 1), Block(function, 12, 1)
-    failure = Sample({entry: 0, retry: 1}, frozenset({"TL-S6"}))
-    others = [Sample({entry: 0}, frozenset()), *[Sample(failure.hits, frozenset())] * passing]
-    assert suspicious_line(function, failure, [failure, *others]) == line

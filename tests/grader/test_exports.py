@@ -103,6 +103,6 @@ def test_a_results_file_of_another_shape_is_refused() -> None:
 
 def test_junit_has_no_character_that_xml_forbids() -> None:
     text = to_json(s.REPORT).replace('"reason": "', '"reason": "\\uffff\\ufffe\\u0001')
-    assert "???" in ElementTree.tostring(
+    assert r"\uffff\ufffe\x01" in ElementTree.tostring(
         ElementTree.fromstring(to_junit(from_json(text))), "unicode"
     )

@@ -38,7 +38,7 @@ def story_of(lab_name, mutant_name, solution_name=None):
 
 
 def text_of(story):
-    return " ".join(" ".join(line.plain for line in story_lines(story, 100, is_whole=True)).split())
+    return " ".join(" ".join(line.plain for line in story_lines(story, 100)).split())
 
 
 def test_a_double_vote_shows_both_votes_and_the_state_that_they_changed():

@@ -20,6 +20,7 @@ from distlab.grader.reports.result import Break, PartResult, PromiseResult, Stat
 from distlab.grader.sandbox.copies import in_copy
 from distlab.testing import ProtocolFailure, check_protocol
 from distlab.trace.story import Row, Story
+from tests.grader.test_story import story_of, text_of
 
 ROOT = Path(__file__).parents[2]
 
@@ -36,7 +37,7 @@ def test_a_step_that_no_dependency_leads_to_is_shown_and_its_absence_is_measured
 
 
 def test_a_stuck_run_shows_what_repeats():
-    text = " ".join(told("1", "fetches-once").text.split())
+    text = text_of(in_copy(story_of, "1", "fetches-once"))
     assert re.search(r"handles its Retry timer\. \[\d\d\d similar steps", text)
 
 
@@ -66,7 +67,7 @@ def test_an_exception_in_provided_code_names_the_line_that_set_the_value(report)
     edit = "server.last_applied = ", "server.last_applied = 0 * "
     schedule = "a follower installs a snapshot and loses power"
     text = report("lab2_log", {"persistence.py": edit}, "--part", "d3", "--schedule", schedule)
-    assert re.search(r"(?s)wrong value from\s+here:\s+\S+persistence.py.*It set last_applied", text)
+    assert re.search(r"(?s)Value:\s+\S+persistence.py.*It set last_applied", text)
 
 
 @pytest.mark.parametrize(

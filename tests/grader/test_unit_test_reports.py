@@ -7,7 +7,6 @@ import pytest
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine import replayable
 from distlab.grader.engine.grading import Grading
-from distlab.grader.failures.cause.first_turn import Observed, first_different
 from distlab.grader.reports.sources import Source
 from distlab.grader.sandbox.copies import in_copy
 from tests.grader.test_telling_reports import report as report
@@ -61,24 +60,9 @@ def test_a_probe_that_only_reads_the_result_is_not_blamed():
     assert "probe" not in [frame.function for frame in broken.decisive]
 
 
-def turn(text, before, after, visible=("log",)):
-    return Observed((text,), {"log": before}, {"log": after}, frozenset(visible))
-
-
-def test_only_our_side_of_the_first_difference_is_shown():
-    same = turn("first", "Log(end=0, marks=[])", "Log(end=3, marks=[0, 2])")
-    ours = turn("second", "Log(end=3, marks=[0, 2])", "Log(end=1, marks=[])")
-    cured = ours._replace(after={"log": "Log(end=1, marks=[0])"})
-    shown = first_different([same, ours], [same, cured])
-    assert shown == ("second", "   self.log: at .marks, [0, 2] -> []")
-    assert first_different([ours._replace(visible=frozenset())], [cured]) == ("second",)
-
-
 @pytest.mark.system
-def test_the_report_has_the_step_that_a_correct_function_changes(report):
+def test_the_report_has_the_call_that_decides_the_failure(report):
     edit = "        self.send(sender, session.answers[call.id.number])\n"
     edits = {"server.py": (edit, f"{edit}        session.answers.pop(call.id.number - 5, None)\n")}
     text = " ".join(report("lab0_rpc", edits, "--part", "b", "--promise", "RPC-S5").split())
-    assert re.search(
-        r"first differs at this step. Your code did this: \d+ ms, s0: Call\S+ \S+ number=6", text
-    )
+    assert re.search(r"Cause: .* the test passes\. For call=Call.*number=6", text)

@@ -1,4 +1,4 @@
-"""Lab 7's reports point to the method that the run shows to be at fault."""
+"""Lab 7's reports point to the faulty file, even if its state differs from the reference's."""
 
 import re
 import shutil
@@ -8,6 +8,7 @@ import pytest
 from distlab.grade.solution import root
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.processes.runner import Request, grade
+from distlab.grader.reports.diagnosis import places_of
 from distlab.trace.files import read
 from distlab.trace.story import story_of
 
@@ -19,8 +20,8 @@ CORRECT = """        if object_id in self.pin_counts:
 """
 
 
-def test_a_method_that_omits_a_step_is_a_possible_cause(tmp_path, monkeypatch):
-    """Coverage alone does not find this method, because its failing call executes no line of its own."""
+def test_a_method_that_omits_a_step_implicates_its_file(tmp_path, monkeypatch):
+    """Our methods cannot replace the alternative's one by one, so no experiment singles out a method."""
     shutil.copytree(root() / "labs", tmp_path / "labs")
     (tmp_path / "grading").symlink_to(root() / "grading")
     text = (root() / "solutions/lab7_tasks/alternative/objects.py").read_text()
@@ -30,7 +31,7 @@ def test_a_method_that_omits_a_step_is_a_possible_cause(tmp_path, monkeypatch):
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     (part,) = grade(Request(labs=("7",), part="B")).labs[0].parts
     (failure,) = [promise.broken for promise in part.promises if promise.broken]
-    assert "delete" in [place.function for place in failure.cause.places]
+    assert places_of(failure)[0].name == "labs/lab7_tasks/objects.py"
 
 
 def failure_of(tmp_path, monkeypatch, lab, part, module, old, new):
@@ -55,4 +56,4 @@ def test_a_reply_after_a_release_is_told_with_the_students_own_state(tmp_path, m
     assert "the release of request 1" in captions
     fields = set(re.findall(r"self\.(\w+)", str(story.rows)))
     assert fields == {"unanswered_requests", "request_pins"}
-    assert failure.cause.places[0].function == "release"
+    assert places_of(failure)[0].name == "labs/lab7_tasks/local.py"

@@ -37,7 +37,7 @@ from typing import Any, ClassVar
 from msgspec.structs import replace
 
 from distlab.check import Verdict, broken, kept, unknown
-from distlab.core import MS, Message, Operation, Outcome, Ticket, Timer
+from distlab.core import MS, Address, Message, Operation, Outcome, Ticket, Timer
 from distlab.core.effects import Done, Effect, Sent, TimerSet
 from distlab.core.errors import plain
 from distlab.core.solo import Solo
@@ -55,6 +55,8 @@ MOMENT = 20 * MS
 
 TURNS = 1_000
 """The number of a test's most recent handlers among which a report looks for the call that failed."""
+
+_MANY_EFFECTS = 100_000
 
 
 class Wrong(Exception):
@@ -249,6 +251,13 @@ class Bench(Solo):
         turn = Turn(self.address, lines, tuple(outputs), tuple(messages), is_timer)
         Bench.turns.append(turn)
         return effects
+
+    def send(self, to: Address, message: Message) -> None:
+        super().send(to, message)
+        effects = self.effects
+        # An endless loop repeats a message millions of times. Copies would fill a gigabyte before the time limit.
+        if len(effects) > _MANY_EFFECTS and effects[-1] == effects[-2]:
+            effects[-1] = effects[-2]
 
     def reply(self, to: str, message: Message) -> Message | None:
         """Return the immediate reply of the mock peer ``to``. The default is no reply; subclasses override this.
