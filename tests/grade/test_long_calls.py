@@ -118,7 +118,7 @@ def test_a_fork_reports_nothing():
 
 def polls(*_):
     while True:
-        work(3 * TICK)
+        work(7 * TICK)
 
 
 def test_the_function_with_the_loop_is_named_and_not_its_helper(news, monkeypatch):

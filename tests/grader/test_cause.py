@@ -206,7 +206,7 @@ def test_feedback_from_the_sandbox_names_a_place(tmp_path, source, label, functi
 def cause_of_only_failure(*faults, ids=(7,)):
     _, part, solution = loaded()
     solution.module("keeper")
-    calls = (Call(10 * MS * n, "client", "Keep", {"id": id}) for n, id in enumerate(ids))
+    calls = (Call(10 * MS * n, "client", "Keep", {"id": each}) for n, each in enumerate(ids))
     run = scenario(*calls, faults=faults, heal_at=200 * MS)
     part = replace(part, schedules=(), generate=None)
     return locator.Locator(part, solution).located(Break("", ""), part.promises[0], run).cause

@@ -65,4 +65,6 @@ def test_the_report_has_the_call_that_decides_the_failure(report):
     edit = "        self.send(sender, session.answers[call.id.number])\n"
     edits = {"server.py": (edit, f"{edit}        session.answers.pop(call.id.number - 5, None)\n")}
     text = " ".join(report("lab0_rpc", edits, "--part", "b", "--promise", "RPC-S5").split())
-    assert re.search(r"Cause: .* the test passes\. For call=Call.*number=6", text)
+    assert re.search(
+        r"Cause: \S+, in on_call .* it set \S+\.answers to \{2: .* ours sets it to \{1: ", text
+    )
