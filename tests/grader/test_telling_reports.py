@@ -79,6 +79,7 @@ def test_an_exception_in_provided_code_names_the_line_that_set_the_value(report)
         ("print(text); node.send(peer, text)", False),
         ("print(node.queue.pop())", False),
         ("print(text); return text", False),
+        ("print(text); node.last = text", False),
         ("print(text); node[text] = 1", False),
         ("if node.try_commit(): print(text)", False),
         ("node.save_fingerprint()", False),

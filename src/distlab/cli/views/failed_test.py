@@ -38,8 +38,8 @@ def failed_test(
         above += _section(title, lines, None if room is None else room - len(above))
     space = (DIAGRAM_LINES if room is None else min(room, DIAGRAM_LINES)) - len(above) - 1
     if trace is not None and len(trace) and space >= LEAST_ROWS:
-        title = styled(cut(f"{_title(broken)}:", width), "head")
-        above = [title, *drawn(trace, head, width, space), *above]
+        heading = styled(cut(f"{_title(broken)}:", width), "head")
+        above = [heading, *drawn(trace, head, width, space), *above]
     return [*above, *below]
 
 

@@ -86,7 +86,7 @@ class Calls:
         while frame is not None:
             if frame.f_code.co_filename.startswith(self._places):
                 key = _call_of(frame)
-                call = self._running[key] = before.pop(key, None) or Call(frame.f_code, now)
+                call = self._running[key] = before.pop(key, Call(frame.f_code, now))
                 call.lines.append(line_of(frame))
                 is_in_loop = any(hang.covers(frame) for hang in self.known)
                 call.ticks_in_known_loop = call.ticks_in_known_loop + 1 if is_in_loop else 0

@@ -186,10 +186,6 @@ class Explainer:
 
         def same(performance: Performance) -> bool:
             other = performance.problem
-            if other is not None and problem.kind == other.kind == Stuck.__name__:
-                # The timer can strike at any line of a loop.
-                one, two = ([(f.file, f.function) for f in p.frames[-1:]] for p in (problem, other))
-                return one == two
             return other is not None and _signature(other) == wanted
 
         smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
@@ -321,8 +317,7 @@ def _can_be_smaller(found: Found) -> bool:
 
 
 def _signature(problem: Problem) -> tuple[State, str, Frame | None]:
-    return (
-        problem.state,
-        problem.kind,
-        problem.frames[-1] if problem.frames else None,
-    )
+    frame = problem.frames[-1] if problem.frames else None
+    if frame is not None and problem.kind == Stuck.__name__:
+        frame = Frame(frame.file, 0, frame.function, "")  # the timer strikes at any line of a loop
+    return problem.state, problem.kind, frame

@@ -445,7 +445,7 @@ class Locator:
         bug.
         """
         others = self._alike(failure)
-        cured = [
+        cured: list[int] = [
             sum(self._cures_it(cure, other) for other in others)
             for cure in cures[: MOST_PLACES + 1]
         ]

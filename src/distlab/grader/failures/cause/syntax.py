@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import re
-from collections.abc import Iterator
 from typing import NamedTuple
 
 _MUTATORS = frozenset(
@@ -32,9 +31,7 @@ def syntax_of(function: ast.FunctionDef) -> Syntax:
     nodes = [node for part in parts for node in ast.walk(part)]
     names = {node.id for node in nodes if isinstance(node, ast.Name)}
     names |= {node.attr for node in nodes if isinstance(node, ast.Attribute)}
-    changed = frozenset(field for node in nodes for field in _changed_by(node))
-    only_prints = not changed and _only_prints(nodes)
-    return Syntax("".join(map(ast.dump, parts)), frozenset(names), only_prints)
+    return Syntax("".join(map(ast.dump, parts)), frozenset(names), _only_prints(nodes))
 
 
 def _only_prints(nodes: list[ast.AST]) -> bool:
@@ -48,6 +45,10 @@ def _only_prints(nodes: list[ast.AST]) -> bool:
                 return False
             case ast.Subscript(ctx=ast.Store() | ast.Del()) | ast.AugAssign():
                 return False
+            case ast.Attribute(ctx=ast.Store()):
+                return False
+            case ast.Call(ast.Attribute(attr=method)) if method in _MUTATORS:
+                return False
             case ast.Call(called) if node not in printed:
                 if ast.unparse(called).rpartition(".")[2] not in _FORMATTING:
                     return False
@@ -57,19 +58,3 @@ def _only_prints(nodes: list[ast.AST]) -> bool:
 def body_of(function: ast.FunctionDef) -> list[ast.stmt]:
     """Return the statements after the docstring."""
     return function.body[ast.get_docstring(function) is not None :]
-
-
-def _changed_by(node: ast.AST) -> Iterator[str]:
-    match node:
-        case ast.Attribute(ctx=ast.Store()) | ast.Subscript(ctx=ast.Store() | ast.Del()):
-            yield from _attributes_in(node)
-        case ast.Call(ast.Attribute(container, method)) if method in _MUTATORS:
-            yield from _attributes_in(container)
-
-
-def _attributes_in(target: ast.expr) -> Iterator[str]:
-    """Yield ``c`` and ``b`` for ``a.b[key].c``."""
-    while isinstance(target, ast.Attribute | ast.Subscript):
-        if isinstance(target, ast.Attribute):
-            yield target.attr
-        target = target.value
