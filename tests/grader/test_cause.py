@@ -249,9 +249,15 @@ def test_the_last_of_many_functions_is_found_within_the_budget(locate, tmp_path,
 
     (tmp_path / "grading/lab9_toy/reference/keeper.py").write_text(with_helpers(KEEPER, "pass"))
     monkeypatch.setattr(locator, "TRIAL_EVENTS", 16 * (locator.FORK_COST + locator.RUN_COST))
+    monkeypatch.setattr(locator, "EVENTS_IN_FILE", 0)
     monkeypatch.setattr(locator.Locator, "_ranked", by_name)
     cause = locate(with_helpers(NO_SYNC, "return"), POWER_CUT)
     assert [place.function for place in cause.places] == ["write"]
+
+
+def test_a_file_that_cures_the_run_gets_more_budget(locate, monkeypatch):
+    monkeypatch.setattr(locator, "TRIAL_EVENTS", 1)
+    assert [place.function for place in locate(NO_SYNC, POWER_CUT).places] == ["write"]
 
 
 def by_name(self, *_):

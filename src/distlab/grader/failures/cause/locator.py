@@ -61,6 +61,8 @@ SAMPLE_EVENTS = 45_000
 """The budget for measuring the coverage of other tests."""
 TRIAL_EVENTS = 85_000
 """The budget for repeating tests with replacements."""
+EVENTS_IN_FILE = 100_000
+"""The budget that is added once if a file's replacement cures a run that is too long to try all of its functions."""
 EVENTS_AFTER_CURE = 20_000
 """The part of ``TRIAL_EVENTS`` that may be spent on finding more replacements that fix a failure after the first."""
 CALL_EVENTS = 100_000
@@ -122,6 +124,7 @@ class Locator:
         self._uses_reference = uses_reference and is_complete
         self._measured: list[_Measured] = []
         self._trial_budget = TRIAL_EVENTS
+        self._extra_budget = EVENTS_IN_FILE
         self._call_budget = CALL_EVENTS
         self._trials: dict[tuple[Target, int], _Result] = {}
         self._calls: dict[tuple[Function, int], DecidingCall | None] = {}
@@ -392,6 +395,9 @@ class Locator:
             files = self._confirmed(files, failure)
         untried = [f for f in ranked if self._reference.source(f) is not None]
         untried = [f for f in untried if not files or f.module in files]
+        if files and self._exceeds_budget(untried, failure):
+            self._trial_budget += self._extra_budget
+            self._extra_budget = 0
         cures: list[Function] = []
         doubtful: list[Function] = []
         reserve = 0
@@ -419,16 +425,28 @@ class Locator:
     ) -> Iterator[Function]:
         """Yield the functions by rank. If the budget does not suffice for all, narrow them down in groups first."""
         yield from untried[:FIRST_TRIALS]
-        group = rest = untried[FIRST_TRIALS:]
-        cost = FORK_COST + failure.result.cost
-        if not cures and len(rest) * cost > self._trial_budget:
-            while len(group) > 1 and self._trial_budget > cost:
-                halves = group[: len(group) // 2], group[len(group) // 2 :]
-                curing = (half for half in halves if self._cures_it(frozenset(half), failure))
-                if (half := next(curing, None)) is None:
-                    break
-                group = half
-        yield from dict.fromkeys([*group, *rest])
+        rest = untried[FIRST_TRIALS:]
+        found = []
+        if not cures and self._exceeds_budget(rest, failure):
+            for function in self._in_curing_halves(rest, failure, cures):
+                found.append(function)
+                yield function
+        yield from (function for function in rest if function not in found)
+
+    def _in_curing_halves(
+        self, group: list[Function], failure: _Measured, cures: Sequence[Function]
+    ) -> Iterator[Function]:
+        """Bisect the group. The first half may cure the test by chance, so go on until there is a sure cure."""
+        if len(group) == 1:
+            yield from group
+            return
+        for half in (group[: len(group) // 2], group[len(group) // 2 :]):
+            if not cures and self._trial_budget > 0 and self._cures_it(frozenset(half), failure):
+                yield from self._in_curing_halves(half, failure, cures)
+
+    def _exceeds_budget(self, functions: Sequence[Function], failure: _Measured) -> bool:
+        cost = len(functions) * (FORK_COST + failure.result.cost)
+        return bool(functions) and cost > self._trial_budget
 
     def _is_cleared(self, function: Function, failure: _Measured) -> bool:
         """Return whether the failure stayed when the function was replaced, alone or with others."""
@@ -505,7 +523,9 @@ class Locator:
         if (key := (replaced, id(failure))) not in self._trials:
             result = self._with_replacement(replaced, lambda: self._run(failure.test))
             result = self._trials[key] = result or _Result(_CRASH, None, 0)
-            self._trial_budget -= FORK_COST + max(result.cost, failure.result.cost)
+            # Only the measured cost includes the executed blocks, but a cured run is often much shorter.
+            cost = max(result.cost, failure.result.cost) if result.broken else result.cost
+            self._trial_budget -= FORK_COST + cost
         return self._trials[key]
 
     def _with_replacement(
