@@ -523,8 +523,9 @@ class Locator:
         if (key := (replaced, id(failure))) not in self._trials:
             result = self._with_replacement(replaced, lambda: self._run(failure.test))
             result = self._trials[key] = result or _Result(_CRASH, None, 0)
-            # Only the measured cost includes the executed blocks, but a cured run is often much shorter.
-            cost = max(result.cost, failure.result.cost) if result.broken else result.cost
+            # The events of a complete run are known. Otherwise, assume the cost of the measured test.
+            is_known = isinstance(failure.test, Scenario) and result.broken != _CRASH
+            cost = result.cost if is_known else max(result.cost, failure.result.cost)
             self._trial_budget -= FORK_COST + cost
         return self._trials[key]
 
