@@ -61,6 +61,8 @@ SAMPLE_EVENTS = 45_000
 """The budget for measuring the coverage of other tests."""
 TRIAL_EVENTS = 85_000
 """The budget for repeating tests with replacements."""
+EVENTS_IN_FILE = 100_000
+"""The budget that is added once if a file's replacement cures a run that is too long to try all of its functions."""
 EVENTS_AFTER_CURE = 20_000
 """The part of ``TRIAL_EVENTS`` that may be spent on finding more replacements that fix a failure after the first."""
 CALL_EVENTS = 100_000
@@ -122,6 +124,7 @@ class Locator:
         self._uses_reference = uses_reference and is_complete
         self._measured: list[_Measured] = []
         self._trial_budget = TRIAL_EVENTS
+        self._extra_budget = EVENTS_IN_FILE
         self._call_budget = CALL_EVENTS
         self._trials: dict[tuple[Target, int], _Result] = {}
         self._calls: dict[tuple[Function, int], DecidingCall | None] = {}
@@ -134,7 +137,7 @@ class Locator:
     ) -> Break:
         """Return the failure with its cause, if one is found. ``recording`` is the scenario's run.
 
-        A decisive function that an experiment has cleared is removed, unless the report has a cause to show instead.
+        A decisive function that an experiment has cleared is removed, unless the report names another function instead.
         """
         if self._solution.name != "own" or self._part.has_free_design:
             return broken
@@ -142,12 +145,14 @@ class Locator:
             cause, cleared = None, set[Function]()
             if not self._solution.is_sandboxed and HAS_COPIES and self._reference.files:
                 cause, cleared = self._by_experiment(promise, test, broken.decisive, recording)
-            if cause is not None:
+            if cause is not None and cause.basis is not Basis.FILE:
                 return replace(broken, cause=cause)
             if recording is not None:
                 broken = self._from_run(broken, promise, recording, cleared)
             named = broken.decisive[-1:] if isinstance(test, UnitTest) else broken.decisive[:1]
-            return replace(broken, decisive=()) if _among(named, cleared) else broken
+            if _among(named, cleared):
+                broken = replace(broken, decisive=())
+            return replace(broken, cause=_with_fact(cause, broken.cause)) if cause else broken
         return broken
 
     def _by_experiment(
@@ -390,6 +395,9 @@ class Locator:
             files = self._confirmed(files, failure)
         untried = [f for f in ranked if self._reference.source(f) is not None]
         untried = [f for f in untried if not files or f.module in files]
+        if files and self._exceeds_budget(untried, failure):
+            self._trial_budget += self._extra_budget
+            self._extra_budget = 0
         cures: list[Function] = []
         doubtful: list[Function] = []
         reserve = 0
@@ -417,16 +425,28 @@ class Locator:
     ) -> Iterator[Function]:
         """Yield the functions by rank. If the budget does not suffice for all, narrow them down in groups first."""
         yield from untried[:FIRST_TRIALS]
-        group = rest = untried[FIRST_TRIALS:]
-        cost = FORK_COST + failure.result.cost
-        if not cures and len(rest) * cost > self._trial_budget:
-            while len(group) > 1 and self._trial_budget > cost:
-                halves = group[: len(group) // 2], group[len(group) // 2 :]
-                curing = (half for half in halves if self._cures_it(frozenset(half), failure))
-                if (half := next(curing, None)) is None:
-                    break
-                group = half
-        yield from dict.fromkeys([*group, *rest])
+        rest = untried[FIRST_TRIALS:]
+        found = []
+        if not cures and self._exceeds_budget(rest, failure):
+            for function in self._in_curing_halves(rest, failure, cures):
+                found.append(function)
+                yield function
+        yield from (function for function in rest if function not in found)
+
+    def _in_curing_halves(
+        self, group: list[Function], failure: _Measured, cures: Sequence[Function]
+    ) -> Iterator[Function]:
+        """Bisect the group. The first half may cure the test by chance, so go on until there is a sure cure."""
+        if len(group) == 1:
+            yield from group
+            return
+        for half in (group[: len(group) // 2], group[len(group) // 2 :]):
+            if not cures and self._trial_budget > 0 and self._cures_it(frozenset(half), failure):
+                yield from self._in_curing_halves(half, failure, cures)
+
+    def _exceeds_budget(self, functions: Sequence[Function], failure: _Measured) -> bool:
+        cost = len(functions) * (FORK_COST + failure.result.cost)
+        return bool(functions) and cost > self._trial_budget
 
     def _is_cleared(self, function: Function, failure: _Measured) -> bool:
         """Return whether the failure stayed when the function was replaced, alone or with others."""
@@ -443,7 +463,7 @@ class Locator:
         bug.
         """
         others = self._alike(failure)
-        cured = [
+        cured: list[int] = [
             sum(self._cures_it(cure, other) for other in others)
             for cure in cures[: MOST_PLACES + 1]
         ]
@@ -503,7 +523,10 @@ class Locator:
         if (key := (replaced, id(failure))) not in self._trials:
             result = self._with_replacement(replaced, lambda: self._run(failure.test))
             result = self._trials[key] = result or _Result(_CRASH, None, 0)
-            self._trial_budget -= FORK_COST + max(result.cost, failure.result.cost)
+            # The events of a complete run are known. Otherwise, assume the cost of the measured test.
+            is_known = isinstance(failure.test, Scenario) and result.broken != _CRASH
+            cost = result.cost if is_known else max(result.cost, failure.result.cost)
+            self._trial_budget -= FORK_COST + cost
         return self._trials[key]
 
     def _with_replacement(
@@ -582,6 +605,16 @@ def _of_file(file: str, remaining: Sequence[Function]) -> Cause:
     note = "It ran, and no experiment could clear it."
     places = (frame_at(file, 1, ""), *map(_definition, named))
     return Cause(places, Basis.FILE, notes=("", *[note] * len(named)), is_tested=True)
+
+
+def _with_fact(of_file: Cause, fact: Cause | None) -> Cause:
+    """Put a fact about the run before the file's other functions, if it concerns that file."""
+    (file, _), *others = of_file.noted()
+    if fact is None or fact.places[0].file != file.file:
+        return of_file
+    notes = dict(fact.noted())
+    notes |= {place: note for place, note in others if place not in notes}
+    return replace(of_file, places=(file, *notes), notes=("", *notes.values()))
 
 
 def _neighbors(scenario: Scenario) -> list[Scenario]:
