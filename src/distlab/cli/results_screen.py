@@ -93,7 +93,8 @@ def _summary(report: Report, failure: Failure | None, is_whole: bool, is_brief: 
             views += (PartPage(*each) for each in parts if each[1].code == failure.part.code)
         return [*views, FailsTogether(failure.lab, failure.part)]
     unfinished = [(lab, part) for lab, part in parts if not (is_done(part) or part.fault)]
-    unfinished.sort(key=lambda each: not is_begun(each[1]))
+    # The parts with steps are those of the core path, so they precede the electives.
+    unfinished.sort(key=lambda each: (not is_begun(each[1]), not each[1].steps))
     focus = [(failure.lab, failure.part)] if failure else parts if len(parts) == 1 else unfinished
     return views if is_whole else [*views, *(PartPage(*each) for each in focus[:1])]
 
