@@ -34,7 +34,9 @@ def parse_duration(text: str, option: str = "--search") -> float:
     return float(match[1]) * _UNITS[match[2]]
 
 
-def search_for_bugs(screen: Screen, request: Request, report: Report, budget: float) -> bool:
+def search_for_bugs(
+    screen: Screen, request: Request, report: Report, budget: float, *, is_whole: bool = False
+) -> bool:
     """Search the parts that have full points, and show the outcome. Returns whether there is a finding."""
     search = Search(request, report)
     screen.say("")
@@ -66,7 +68,8 @@ def search_for_bugs(screen: Screen, request: Request, report: Report, budget: fl
     found = msgspec.structs.replace(report, labs=(lab,))
     note_failure(found, lab, part, promise)
     screen.say("")
-    screen.show(FailureScreen(found, lab, part, promise, evidence_for(lab, part, promise)))
+    evidence = evidence_for(lab, part, promise)
+    screen.show(FailureScreen(found, lab, part, promise, evidence, is_whole=is_whole))
     screen.say("")
     where = f"part {lab.name_of(part)}"
     screen.say(f"The search found this failure in {where} after {_effort(search, began)}.", "bad")

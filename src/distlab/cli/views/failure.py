@@ -189,7 +189,8 @@ class FailureScreen:
 
     def _remarks(self, broken: Break) -> list[tuple[str, str]]:
         remarks = []
-        if self.is_whole:
+        # A call of check_protocol has no DETAILS, and its author must learn which scenario failed.
+        if self.is_whole or self.lab.name == PROTOCOL:
             remarks += [("Costs", self._costs(broken)), ("Found", self._found(broken))]
         # An experiment says more than a resemblance does.
         if self.promise.like and (self.is_whole or broken.cause is None):
