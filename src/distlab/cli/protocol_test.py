@@ -32,6 +32,8 @@ from distlab.grader.reports.result import Break
 
 __tracebackhide__ = True
 WIDTH, MOST_WORKLOADS = 100, 2_000
+IS_WHOLE = False
+"""Whether a report shortens nothing."""
 SUMMARIES: list[str] = []
 """A line for each passing call, which the pytest plugin prints."""
 
@@ -190,7 +192,8 @@ def _report(test: ProtocolTest, failure: Break, name: str) -> str:
     note_shown(failure.counterexample)
     answer = Replayed(Outcome.BROKEN, failure)
     report, lab, part, promise = as_report(test.lab, load(failure.counterexample), answer)
-    screen = FailureScreen(report, lab, part, promise, evidence_for(lab, part, promise))
+    evidence = evidence_for(lab, part, promise)
+    screen = FailureScreen(report, lab, part, promise, evidence, is_whole=IS_WHOLE)
     lines = [line.plain for line in screen.render(WIDTH)]
     if not name.partition("::")[0].endswith(".py"):
         lines.append("To steer or replay the run, first move this call into a .py file.")
