@@ -78,7 +78,7 @@ def test_the_first_example_is_minimized_replayed_drawn_and_tried_first(tmp_path)
     code = re.search(r"(?s)```python\n(.*?)```", (DOCS / "own-protocol.md").read_text())[1]
     (tmp_path / "test_counter.py").write_text(code)
     report = run(sys.executable, "-m", "pytest")[1]
-    assert "has 1 operation and" in report
+    assert "Smallest failing run: 1 operation and" in report
     assert "self.count: 1 -> 2" in report
     assert "saved as" in run(sys.executable, "-m", "pytest")[1]
     assert "still broken" in run(*COMMAND, "replay")[1]
@@ -92,7 +92,7 @@ def test_an_example_fails_only_with_its_bug(name, monkeypatch):
     monkeypatch.syspath_prepend(DOCS / "examples")
     example = importlib.import_module(name)
     monkeypatch.setattr(example, "check_protocol", partial(check_protocol, runs=30))
-    with pytest.raises(AssertionError, match="smallest run that breaks it"):
+    with pytest.raises(AssertionError, match="Smallest failing run"):
         getattr(example, name)(example.Buggy)
     getattr(example, name)(example.Buggy.__base__)
 

@@ -108,13 +108,13 @@ def test_a_broken_promise_is_exit_code_1_and_its_screen_comes_last(
 ) -> None:
     toy, done = broken
     assert (done.returncode, done.stderr) == (1, "")
-    assert "FAIL     0/10   TOY-S1" in done.stdout
+    assert "0/10 points" in done.stdout
+    assert "FAIL     TOY-S1" in done.stdout
     assert "Broken:   Keep(id=7) returned Ok, but its effect was lost" in done.stdout
     assert "server crashes" in done.stdout
     assert "self.kept: [7] -> []" in done.stdout
-    assert "Most likely cause" in done.stdout
-    assert "in on_put\n" in done.stdout
-    assert done.stdout.rstrip().endswith(f"make show ID={saved_id(toy)}")
+    assert re.search(r"^Cause: .*, in on_put$", done.stdout, re.MULTILINE)
+    assert done.stdout.rstrip().endswith(f"make play ID={saved_id(toy)}")
 
 
 @pytest.mark.system
@@ -124,7 +124,7 @@ def test_a_crash_shows_the_students_line_and_none_of_ours(toy: Toy) -> None:
     assert done.returncode == 1
     assert "CRASHED AttributeError in on_put" in done.stdout
     assert "AttributeError" in done.stdout
-    assert "| " + "            self.written(put)" in done.stdout
+    assert re.search(r"Where: .*keeper.py:\d+, in on_put\n +self.written\(put\)", done.stdout)
     assert "simulation.py" not in done.stdout
     assert "Traceback" not in done.stdout + done.stderr
 
@@ -134,7 +134,7 @@ def test_an_unreplayable_failure_warns_and_costs_no_points(toy: Toy) -> None:
     toy.write("import time\n\n\n" + reference())
     done = toy.run("grade", "--lab", "9")
     assert done.returncode == 0
-    assert "warning labs/lab9_toy/keeper.py:1: time: use self.now" in done.stdout
+    assert "warning  labs/lab9_toy/keeper.py:1: time: use self.now" in done.stdout
 
 
 @pytest.mark.system
@@ -481,8 +481,11 @@ def test_every_command_sees_a_failed_unit_test(toy: Toy) -> None:
             assert (done.returncode, done.stderr) == (1, "")
             assert "a unit test, which has no run" in done.stdout
             assert "Expected: 42\nGot:      54" in done.stdout
-            assert "unit test: six by seven" in done.stdout
-            assert "make grade LAB=9 PROMISE=TOY-S1" in done.stdout
+            assert "Test:     six by seven" in done.stdout
+            offered = (
+                "replay DEBUG=decisive" if command == "replay" else "grade LAB=9 PROMISE=TOY-S1"
+            )
+            assert f"make {offered}" in done.stdout
     toy.write(reference())
     assert "KEPT TOY-S1" in toy.run("replay").stdout
     assert "no counterexample has been saved yet" in toy.run("show").stderr
@@ -519,13 +522,12 @@ def test_hints_come_one_at_a_time(tmp_path: Path) -> None:
     toy = planted(tmp_path, FORGETFUL)
     hints = '[TOY-S1]\nhints = ["What survives a crash?", "Look at on_put.", "Write before you answer."]\n'
     (toy.root / "grading/lab9_toy/hints.toml").write_text(hints)
-    assert "0 of 3 shown" in toy.run("grade", "--lab", "9").stdout
+    assert "make hint LAB=9 PROMISE=TOY-S1" in toy.run("grade", "--lab", "9").stdout
     shown = [toy.run("hint").stdout for _ in range(4)]
     assert "What survives a crash?" in shown[0]
     assert "Look at on_put." in shown[1]
     assert "Write before you answer." in shown[2]
     assert "shown before" in shown[3]
-    assert "3 of 3 shown" in toy.run("grade", "--lab", "9").stdout
 
 
 @pytest.mark.system

@@ -156,10 +156,10 @@ def test_reports_show_the_last_prints_without_control_characters(work, options):
     in_run = work.run(*GRADE, "RPC-S2", *options)
     work.insert("framing.py", CHECKSUM, noise)
     work.replace("framing.py", "return register ^ 0xFFFFFFFF", "return register")
-    in_unit_test = work.run(*GRADE, "RPC-S1", *options)
+    in_unit_test = work.run(*GRADE, "RPC-S1", "--details", *options)
     for output, prefix in [(in_run, "  0.0 ms, asker: "), (in_unit_test, "  ")]:
         assert "\x1b" not in output
-        lines = output.split("your code printed:\n")[1].split("\n\n")[0].splitlines()
+        lines = output.split("your code printed:\n")[1].split("──")[0].rstrip().splitlines()
         assert lines[:-1] == [f"{prefix}{number}" for number in range(19, 30)]
         assert lines[-1].startswith(rf"{prefix}\x1b[2Jxxx")
         assert len(lines[-1]) <= 200

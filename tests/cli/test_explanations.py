@@ -62,11 +62,11 @@ def test_a_run_that_is_not_minimized_says_so_and_can_be_minimized_later(project)
     name = next(b.counterexample for b in failures(grade(project)[1]).values() if b.may_shrink)
     done = project.run("replay", "--id", name)
     before = done.stdout + done.stderr
-    assert "smallest" not in before
+    assert "smallest" not in before.lower()
     assert "Minimizing stopped early" in " ".join(before.split())
     assert "60s" in before
     after = project.run("replay", "--id", name, "--minimize", "60s").stdout
-    assert "The smallest run" in after
+    assert "Smallest failing run" in after
     assert "stopped early" not in after
     assert (project.root / f".distlab/runs/{name}.json").exists()
 
@@ -151,7 +151,7 @@ def test_an_error_in_an_explanation_is_reported_as_ours(tmp_path, narrator, fiel
     for report in (said(toy, "grade", "--lab", "9"), said(toy, "replay")):
         assert f"distlab could not {missing}" in report
         assert "a bug in distlab, not in your code" in report
-        assert "The smallest run that breaks it" in report
+        assert "Smallest failing run" in report
         assert "Crashed" not in report
 
 
@@ -167,5 +167,5 @@ def test_the_death_of_the_explaining_process_is_reported(tmp_path, options):
 def test_a_students_faulty_repr_is_not_reported_as_our_bug(tmp_path):
     toy = planted(tmp_path, FORGETFUL + WITH_FIELD.format("raise ValueError", "Odd()"))
     report = said(toy, "grade", "--lab", "9")
-    assert "The smallest run that breaks it" in report
+    assert "Smallest failing run" in report
     assert "distlab could not" not in report

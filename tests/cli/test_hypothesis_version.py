@@ -35,7 +35,7 @@ def run(tmp_path):
 
 def test_grade_warns_and_grades_again(run, monkeypatch):
     monkeypatch.delenv("DISTLAB_FRESH")
-    command = *COMMAND, "grade", "--part", "0a", "--runs", "1"
+    command = *COMMAND, "grade", "--part", "0a", "--runs", "1", "--details"
     assert "draws other" not in run(*command, is_locked=True)
     assert "Reused" in run(*command, is_locked=True)
     output = run(*command)

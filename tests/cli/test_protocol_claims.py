@@ -107,7 +107,7 @@ def two_are_down(nodes):
 def test_an_invariant_finds_a_violation_that_the_end_of_the_run_does_not_show():
     ring(faults="messages", eventually=one_holder)
     ring(faults=[losses(), delays()], always=one_holder)
-    with pytest.raises(ProtocolFailure, match=r"(?s)BROKEN one_holder.*has_token: False -> True"):
+    with pytest.raises(ProtocolFailure, match=r"(?s)has_token: False -> True.*BROKEN one_holder"):
         ring(faults="messages", always=one_holder)
 
 

@@ -54,7 +54,7 @@ def counterexample(output):
 def test_a_failure_is_minimized_drawn_and_replayed(tmp_path, tests):
     status, output = run(toy(tmp_path, tests, KEEPS_TWICE), "pytest", FILE)
     assert status == 1
-    assert "The smallest run that breaks it has 1 operation and 0 faults" in output
+    assert "Smallest failing run: 1 operation and 0 faults" in output
     name = counterexample(output)
     assert counterexample(run(tmp_path, "pytest", FILE)[1]) == name
     assert (tmp_path / f".distlab/pictures/{name}.html").exists()
@@ -92,7 +92,7 @@ def test_pdb_shows_the_nodes_if_no_line_is_to_blame(project):  # noqa: F811
 def test_a_wrong_assertion_is_minimized_and_pointed_out(tmp_path):
     tests = PROMISES.replace("simulate(", "assert len(simulate(").rstrip() + ".history) < 3\n"
     _, output = run(toy(tmp_path, tests), "pytest", FILE)
-    assert "has 3 operations and 0 faults" in output
+    assert "Smallest failing run: 3 operations and 0 faults" in output
     assert "Our solution fails here too" in " ".join(output.split())
     (tmp_path / FILE).unlink()
     status, output = run(tmp_path, "distlab", "replay")

@@ -29,7 +29,7 @@ def allow_reuse(monkeypatch):
 
 def graded(toy, *options):
     """The parts that were graded and not reused. ``D+`` is the pass that runs part D with the other parts."""
-    done = toy.run("grade", "--export", "json:report.json", *options)
+    done = toy.run("grade", "--details", "--export", "json:report.json", *options)
     assert done.returncode in (0, 1), done.stderr
     assert not done.stderr
     parts = from_json((toy.root / "report.json").read_bytes()).labs[0].parts
@@ -124,7 +124,7 @@ def test_options_graders_solutions_and_packages_are_inputs(tmp_path):
 def test_a_reused_failure_has_its_counterexample_and_trace(tmp_path):
     toy = planted(tmp_path, FORGETFUL)
     first, second = (toy.run("grade", "--lab", "9") for _ in range(2))
-    assert "0/10  reused" in second.stdout
+    assert "0/10 points  reused" in second.stdout
     assert first.stdout.partition("BROKEN")[2] == second.stdout.partition("BROKEN")[2] != ""
     assert "still broken" in toy.run("replay").stdout.lower()
     for pattern in ("??????.json", "??????.trace.jsonl"):
@@ -184,7 +184,7 @@ def test_warnings_follow_the_code(tmp_path):
     append(toy.root / TOY / "late.py", "import no_such_package\n")
     for _ in range(2):
         shown = toy.run("grade", "--lab", "9").stdout
-        assert "10/10  reused" in shown
+        assert "10/10 points  reused" in shown
         assert "cannot import" in shown
 
 

@@ -51,7 +51,7 @@ def test_a_bug_that_keeps_full_points_is_found(tmp_path, bug, expected):
     generator.write_text(generator.read_text().replace("draw.crash, ", ""))
     part = generator.with_name("__init__.py")
     part.write_text(part.read_text().replace("FaultKind.DISK", "FaultKind.POWER"))
-    done = toy.run("grade", "--lab", "9", "--search", "30s", "--jobs", "1")
+    done = toy.run("grade", "--lab", "9", "--search", "30s", "--jobs", "1", "--details")
     shown = words(done)
     assert done.returncode == 1, shown
     assert "10/10 points" in shown

@@ -48,7 +48,7 @@ Server.on_start = on_start
 
 def test_a_lab_whose_parts_work_together_is_done(project):
     write(project, *ALL)
-    code, shown = distlab(project, "grade", "--lab", "0")
+    code, shown = distlab(project, "grade", "--lab", "0", "--details")
     assert code == 0
     assert shown.count("ok together with your other parts") == 2
     assert shown.endswith("done")

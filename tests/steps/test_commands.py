@@ -15,6 +15,7 @@ from distlab.grade.solution import load_solution
 from distlab.grade.unit_tests import require, unit_test
 from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.failures.cause.locator import Locator
+from distlab.grader.reports.diagnosis import places_of
 from tests.command_line import COMMAND, output_of
 from tests.steps.student import Student
 
@@ -78,11 +79,12 @@ def test_a_failed_step_gets_the_usual_report_and_the_hints(student):
     report = said(student, "grade --part 1b")
     assert "3 of 15 steps" in report
     assert "ok 3 The master assigns map tasks FAIL 4" in report
-    assert "in inputs_of" in report.partition("Most likely cause")[2]
+    assert "in inputs_of" in report.partition("Cause:")[2]
     assert said(student, "hint", 0).startswith("1B, step 4")
     again = said(student, "replay")
     assert "reused" in again
-    assert again.partition("BROKEN")[2] == report.partition("BROKEN")[2]
+    detailed = said(student, "grade --part 1b --details")
+    assert again.partition("BROKEN")[2] == detailed.partition("BROKEN")[2]
     student.save()
     assert said(student, "hint", 0).startswith("1B, step 5")
 
@@ -157,15 +159,16 @@ def test_an_inconclusive_check_does_not_hide_a_failing_one(student):
     assert states(student.check()) == "F"
 
 
-def test_without_our_solution_the_cause_is_sought_in_the_step(student, monkeypatch):
+def test_without_our_solution_a_failed_step_names_its_last_call_and_no_cause(student, monkeypatch):
     student.write_steps(*range(1, 8))
     student.save(mistakes={"worker.Worker.on_poll": "pass"})
     monkeypatch.setenv("DISTLAB_ROOT", str(student.project))
     lab, part = student.lab, student.part
     solution = load_solution(lab, part)
     _, found = StepChecks(lab, part, solution).first_failure(part.steps[6])
-    cause = Locator(part, solution, uses_reference=False).cause(*found.unit_test)
-    assert {"on_idle", "on_poll"} <= {place.function for place in cause.places}
+    broken = Locator(part, solution, uses_reference=False).located(found.shown, *found.unit_test)
+    places = [(place.label, place.frame.function) for place in places_of(broken)]
+    assert places == [("Called", "on_poll")]
 
 
 @pytest.mark.system
