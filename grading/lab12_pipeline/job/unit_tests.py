@@ -85,7 +85,10 @@ def _check_source(solution: Solution, code: str, count: int) -> None:
                     log[read[name] : end],
                 )
                 read[name] = max(read[name], end)
-                reason = "receive returned the wrong events. It must return exactly those that it has not returned before."
+                reason = (
+                    "receive returned the wrong events. "
+                    "It must return exactly those that it has not returned before."
+                )
                 require(code != "EO-S1" or got == wanted, reason, wanted, got, steps=steps)
             times = [max((e.time for e in logs[name][: read[name]]), default=0) for name in logs]
             exact, watermark = max(0, min(times) - disorder), max(0, source.watermark())
