@@ -168,7 +168,7 @@ def test_without_our_solution_a_failed_step_names_its_last_call_and_no_cause(stu
     _, found = StepChecks(lab, part, solution).first_failure(part.steps[6])
     broken = Locator(part, solution, uses_reference=False).located(found.shown, *found.unit_test)
     places = [(place.label, place.frame.function) for place in places_of(broken)]
-    assert places == [("Called", "on_poll")]
+    assert places == [("Called", "on_retry")]
 
 
 @pytest.mark.system
