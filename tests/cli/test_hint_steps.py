@@ -62,7 +62,9 @@ def test_the_report_and_the_hint_name_the_same_function(said):
 def test_a_broken_promise_comes_before_the_steps(said):
     FRAMING.write_text(SOLVED.replace("return register ^ 0xFFFFFFFF", "return register"))
     said("grade --part 0a --promise RPC-S1")
-    assert said("hint --part 0a").startswith("RPC-S1")
+    *of_the_cause, of_the_promise = (said("hint --part 0a") for _ in range(4))
+    assert all(hint.startswith("0A: crc32c") for hint in of_the_cause)
+    assert of_the_promise.startswith("RPC-S1")
 
 
 @pytest.mark.system
