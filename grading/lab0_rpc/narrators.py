@@ -53,7 +53,7 @@ def _outcome(outcome: Any) -> str:
         case Ok(value):
             return "Ok" if value is None else f"Ok({value!r})"
         case Fail():
-            return "Fail (no effect)"
+            return "Fail (a claim of no effect)"
         case Info():
             return "Info (outcome unknown)"
     return summarized(outcome)

@@ -31,6 +31,20 @@ def test_the_step_that_an_experiment_has_found_is_never_left_out():
     assert "The cause." in str(lines_of(*rows, cause=1))
 
 
+def test_a_known_cause_gets_the_mark_and_keeps_the_faults_in_view():
+    others = [Row(n, 0, "Other.") for n in range(20, 60)]
+    fault, last = Row(2, 0, "A fault.", is_fault=True, rank=9), Row(99, 0, "End.", is_decisive=True)
+    lines = lines_of(Row(1, 0, "The cause."), fault, *others, last, cause=1)
+    assert [line.split()[-1] for line in lines if line.startswith(">")] == ["cause."]
+    assert all(text in str(lines) for text in ("A fault.", "End."))
+
+
+@pytest.mark.parametrize("changes", [(), ("field: " + "1 " * 60,)])
+def test_a_shortened_step_keeps_its_count_of_repetitions(changes):
+    row = Row(1, 0, "word " * 90 + "[373 similar steps, 462 to 10122 ms]", changes)
+    assert "[373 similar steps]" in " ".join(" ".join(lines_of(row, *FAULTS)).split())
+
+
 def test_long_steps_are_shortened_before_any_is_left_out():
     rows = [Row(n, 0, f"Step{n} " + "word " * 40, (f"field{n}: " + "1 " * 60,)) for n in range(11)]
     text = "\n".join(lines_of(*rows))

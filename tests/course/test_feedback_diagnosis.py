@@ -63,6 +63,12 @@ def test_the_terminal_of_a_student_who_has_our_function_compares_the_results():
     assert any("It returned 2 instead of 777." in line.plain for line in lines)
 
 
+def test_a_handler_is_called_decisive_only_if_it_is():
+    broken = Break("Two holders.", "run 1", decisive=(s.LINE,))
+    assert "handler of the decisive step" in labs_of(report_of(broken))
+    assert "decisive" not in labs_of(report_of(replace(broken, earlier_step=16)))
+
+
 def test_the_page_explains_a_shared_failure_once():
     page = labs_of(report_of(crash("SyntaxError: invalid syntax"), State.CRASHED, times=4))
     assert page.count("SyntaxError") == 1

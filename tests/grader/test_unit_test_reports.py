@@ -66,5 +66,5 @@ def test_the_report_has_the_call_that_decides_the_failure(report):
     edits = {"server.py": (edit, f"{edit}        session.answers.pop(call.id.number - 5, None)\n")}
     text = " ".join(report("lab0_rpc", edits, "--part", "b", "--promise", "RPC-S5").split())
     assert re.search(
-        r"Cause: \S+, in on_call .* it set \S+\.answers to \{2: .* ours sets it to \{1: ", text
+        r"Cause: \S+, in on_call .* yours set \S+\.answers to \{2: .* ours sets it to \{1: ", text
     )

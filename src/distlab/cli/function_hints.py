@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from distlab.cli.graded_files import have_changed
 from distlab.cli.program import NotReady, usage
-from distlab.cli.progress import hint_memory, last_report, shown_before
+from distlab.cli.progress import hint_memory, last_report, shown_before, stub_behind
 from distlab.cli.state_folder import own_folder, write
 from distlab.cli.terminal.screen import Screen, styled, wrapped
 from distlab.course.pages.states import BROKEN, broken
@@ -14,7 +14,6 @@ from distlab.course.teaching.steps import Stub, stubs_of, unwritten
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_number
-from distlab.grader.reports.diagnosis import places_of
 from distlab.grader.reports.result import Break
 
 
@@ -65,16 +64,8 @@ def implicated_stub(lab: Lab, part: str, promise: str = "") -> Stub | None:
     The failure is that of ``promise``, or else the one shown last, in a part whose code begins with ``part``.
     """
     failure = _stored_failure(lab, part, promise)
-    memory, stubs = hint_memory(), stubs_of(lab.name)
-    for place in places_of(failure) if failure else ():
-        frame = place.frame
-        named = [s for s in stubs if (s.file, s.function) == (frame.file, frame.function)]
-        named = [s for s in named if s.part == part] or named
-        # Methods of two classes may have the same name, which a frame does not tell apart.
-        if place.is_implicated and len(named) == 1:
-            (stub,) = named
-            return stub if memory.shown(stub.lab, stub.name) < len(stub.steps) else None
-    return None
+    stub = stub_behind(failure, lab.name, part) if failure else None
+    return stub if stub and hint_memory().shown(stub.lab, stub.name) < len(stub.steps) else None
 
 
 def _stored_failure(lab: Lab, part: str, promise: str) -> Break | None:

@@ -18,6 +18,7 @@ from distlab.course.assignments.document import FILE_NAME
 from distlab.course.assignments.loading import load_course, load_lab
 from distlab.course.pages.states import BROKEN
 from distlab.course.teaching import hints
+from distlab.course.teaching.steps import Stub, stubs_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import TUTORIAL, lab_names, root, root_of_own_tests
 from distlab.grade.solution import load_definition
@@ -25,7 +26,8 @@ from distlab.grader.engine.points import result_with_points
 from distlab.grader.failures.counterexample import Counterexample, load, trace_file
 from distlab.grader.failures.counterexample import folder as runs_folder
 from distlab.grader.reports import exports
-from distlab.grader.reports.result import LabResult, PartResult, PromiseResult, Report
+from distlab.grader.reports.diagnosis import places_of
+from distlab.grader.reports.result import Break, LabResult, PartResult, PromiseResult, Report
 from distlab.grader.reports.sources import found_by
 from distlab.trace.files import Head, read
 from distlab.trace.page import Run, to_page
@@ -268,6 +270,18 @@ def _with_promises(old: PartResult | None, new: PartResult) -> PartResult:
     return msgspec.structs.replace(new, promises=tuple(fresh.get(p.code, p) for p in old.promises))
 
 
+def stub_behind(failure: Break, lab: str, part: str) -> Stub | None:
+    """Return the first function with hints that an experiment or a traceback implicates."""
+    frames = [place.frame for place in places_of(failure) if place.is_implicated]
+    stubs = stubs_of(lab) if frames else []
+    for frame in frames:
+        named = [s for s in stubs if (s.file, s.function) == (frame.file, frame.function)]
+        named = [s for s in named if s.part == part] or named
+        if len(named) == 1:  # A frame does not tell two classes' methods of the same name apart.
+            return named[0]
+    return None
+
+
 def evidence_for(
     lab: LabResult, part: PartResult, promise: PromiseResult, run: Path | None = None
 ) -> Evidence:
@@ -285,7 +299,7 @@ def evidence_for(
     return Evidence(
         trace=trace,
         hints=len(known.get(key, ())),
-        hints_shown=hint_memory().shown(lab.name, key),
+        has_function_hints=bool(broken and stub_behind(broken, lab.name, part.code)),
         hints_are_the_parts=key != promise.code,
         head=head,
     )

@@ -252,6 +252,11 @@ class Bench(Solo):
         Bench.turns.append(turn)
         return effects
 
+    def crash(self) -> None:
+        super().crash()
+        self.story.append(f"{self.time / MS:g} ms: crashes")
+        self._repeats = ""
+
     def send(self, to: Address, message: Message) -> None:
         super().send(to, message)
         effects = self.effects

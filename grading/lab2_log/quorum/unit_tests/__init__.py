@@ -256,7 +256,7 @@ def quorum_check_is_configured(solution: Solution) -> None:
     require(
         leader.node.probe().role != "leader",
         "Server s1 was still the leader 250 ms after its followers stopped replying. It must step down "
-        "after the maximum election timeout in config.election, which is 60 ms in this test.",
+        "within two checks, which are config.election[1] apart: 60 ms in this test.",
         "s1 as follower",
         "s1 as leader",
     )

@@ -76,5 +76,4 @@ class TransactionBench(Bench):
 
     def restart(self) -> None:
         self.crash()
-        self.story.append(f"{self.time / MS:g} ms: crashes")
         self.start()

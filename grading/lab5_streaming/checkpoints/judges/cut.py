@@ -301,7 +301,7 @@ def nobody_waits(run: Run) -> Verdict:
                 if event.time > beginning + SOON:
                     return broken(
                         f"Task {event.node} held back record {record} for "
-                        f"{(event.time - since.time) // MS} ms. A task may hold records back only in an "
+                        f"{(event.time - beginning) // MS} ms without a reason. It may hold records back only in an "
                         "aligned checkpoint, while it waits for barriers (snapshot markers) on its other "
                         f"input channels. Otherwise, it must pass them on within {SOON // MS} ms.",
                         event.id,

@@ -90,8 +90,8 @@ def _compare(alignment: Any, steps: tuple[Step, ...], channels: int) -> None:
             raise Wrong(
                 f"In a task with {counted(channels, 'input channel')}, Alignment.barrier_channels lists "
                 f"{_named('channel', sorted(got))} as blocked. A channel must be blocked from when a "
-                "checkpoint's barrier (snapshot marker) arrives on it until that checkpoint is ready or "
-                f"aborted. Events so far: {told}.",
+                "checkpoint's barrier (snapshot marker) arrives on it until that checkpoint is ready, "
+                f"aborted or overtaken by a newer one. Events so far: {told}.",
                 f"{_named('channel', sorted(waiting))} blocked",
                 f"{_named('channel', sorted(got))} blocked",
             )

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from distlab import __version__
 from distlab.cli.program import PASSED, NotReady, usage
-from distlab.cli.progress import forget_mended, note_open_steps, remember
+from distlab.cli.progress import forget_mended, note_open_steps, remember, stub_behind
 from distlab.cli.results_screen import Failure as Failure
 from distlab.cli.results_screen import failures_of, show_results
 from distlab.cli.student.grade import options
@@ -253,7 +253,7 @@ class _Watch:
             case "n" if self.failures:
                 self.at += 1
                 self._show()
-            case "h" if one and one.promise in one.part.step_failures:
+            case "h" if one and (one.promise in one.part.step_failures or _has_function_hints(one)):
                 self._command(hint, ["--lab", one.lab.name, "--part", one.part.code])
             case "h":
                 arguments = ["--lab", one.lab.name if one else self.request.labs[0]]
@@ -307,3 +307,8 @@ def last_of(*labs: str) -> Counterexample | None:
             if saved.lab in labs and saved.solution == "own":
                 return saved
     return None
+
+
+def _has_function_hints(failure: Failure) -> bool:
+    broken = failure.promise.broken
+    return bool(broken and stub_behind(broken, failure.lab.name, failure.part.code))

@@ -63,9 +63,12 @@ class Evidence(Struct, frozen=True):
     sources: dict[str, tuple[str, ...]] = {}
     """Ignored, because a stack frame has its own line."""
     hints_shown: int = 0
+    """Ignored."""
     hints: int = 0
     hints_are_the_parts: bool = False
     """Whether the promise has different hints in different parts."""
+    has_function_hints: bool = False
+    """Whether the failure implicates a function that has hints."""
 
 
 class FailureScreen:
@@ -235,7 +238,8 @@ class FailureScreen:
     def _help(self) -> list[tuple[str, str]]:
         steps, hint = [], f"make hint LAB={self.lab.argument}"
         part = f" PART={self.part.code.lower()}"
-        if self.promise in self.part.step_failures[:1]:
+        # Without a promise, the command begins with the hints of the function that the report names.
+        if self.evidence.has_function_hints or self.promise in self.part.step_failures[:1]:
             steps.append(("hint", hint + part))
         elif self.evidence.hints and not is_program_error(self.promise):
             part *= self.evidence.hints_are_the_parts

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from itertools import groupby
 from pathlib import Path
 
@@ -47,7 +47,7 @@ class StepList:
             is_open = step is current or step.has_failed
             if step.number in shown or self.is_whole:
                 lines += row(step, width, is_open)
-            for text in advice(self.lab.name, self.part.code, step) if is_open else ():
+            for text in advice(self.lab.name, self.part.code, step, failed) if is_open else ():
                 lines += map(styled, wrapped(text, width, f"{_INDENT}  ", _INDENT))
         if not failed:  # otherwise its report ends with these
             hint = f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}"
@@ -69,7 +69,9 @@ def row(step: StepResult, width: int, is_open: bool = False) -> list[Text]:
     return [first, *(styled(_INDENT + line, emphasis) for line in more)]
 
 
-def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
+def advice(
+    lab_name: str, code: str, step: StepResult, failed: Sequence[StepResult] = ()
+) -> Iterator[str]:
     """Yield the paragraphs below a step that does not pass. A failure has its own report."""
     lab = load_definition(lab_name)
     part = lab.part(code)
@@ -78,7 +80,8 @@ def advice(lab_name: str, code: str, step: StepResult) -> Iterator[str]:
     replacement = part.steps[step.number - 1].replaced_by
     if replacement and step.state is not State.STUCK:
         number = [one.section for one in part.steps].index(replacement) + 1
-        yield f"If your design differs, go on: step {number} replaces this check."
+        if all(other.number != number for other in failed):
+            yield f"If your design differs, go on: step {number} replaces this check."
 
 
 def _task(lab: Lab, part: Part, step: StepResult) -> Iterator[str]:

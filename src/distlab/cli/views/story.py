@@ -6,6 +6,7 @@ it leaves any out.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterator, Mapping, Sequence
 
 from rich.text import Text
@@ -13,13 +14,14 @@ from rich.text import Text
 from distlab.cli.terminal.screen import clipped, joined, styled, wrapped
 from distlab.trace.abbreviation import without_known_names, without_repeats
 from distlab.trace.labels import cut
-from distlab.trace.story import Row, Story
+from distlab.trace.story import Story
 
 SHORT_STEP, MARKED_STEP, LONG_STEP = 2, 4, 8
 """The lines that a shortened story gives to every step, to the marked one, and to any step if there is room."""
 WAITING_LINES = 2
 """The lines for each sentence about a node that waits."""
 MOST_WAITING = 2
+_REPEATS = re.compile(r"( \[[\d,]+ similar steps)[^][]*]$")
 _BAR = "\0\0"
 """Stands for a bar and a space while a step is wrapped, so that no line ends between them."""
 
@@ -30,9 +32,9 @@ def story_lines(
     """Return the steps, the nodes that are still waiting, and the table of node states.
 
     If these exceed ``room`` lines, the table goes first, then the ends of long steps, and then the least relevant
-    steps. The others keep their numbers. The step with the event ``cause`` is treated like the marked one.
+    steps. The others keep their numbers. The mark is on the step with the event ``cause``, or else on the decisive one.
     """
-    steps = _Steps(story, width, title)
+    steps = _Steps(story, width, title, cause)
     whole = [*steps.whole(), *_note(story.footnote(), width), *_waiting(story.waiting, width)]
     state = [styled(story.state_title), *state_lines(story.state, width)] if story.state else []
     if room is None or len(whole) + len(state) <= room:
@@ -40,12 +42,14 @@ def story_lines(
     if len(whole) <= room:
         return whole
     waiting = _waiting(story.waiting[: min(MOST_WAITING, room // 8)], width, WAITING_LINES)
-    return [*steps.most_relevant(room - len(waiting), cause), *waiting]
+    return [*steps.most_relevant(room - len(waiting)), *waiting]
 
 
 class _Steps:
-    def __init__(self, story: Story, width: int, title: str) -> None:
+    def __init__(self, story: Story, width: int, title: str, cause: int) -> None:
         self._rows, self._width, self._title = story.rows, width, title
+        self._causes = {n for n, row in enumerate(story.rows) if 0 < row.event == cause}
+        self._decisive = {n for n, row in enumerate(story.rows) if row.is_decisive}
         times = story.times()
         numbers, across = max(2, len(str(len(times)))), max(map(len, ["ms", *times]))
         self._labels = [f"{n:>{numbers}}  {time:>{across}}" for n, time in enumerate(times, 1)]
@@ -62,12 +66,14 @@ class _Steps:
             lines += self._step(place, row.caption, row.changes)
         return lines
 
-    def most_relevant(self, room: int, cause: int) -> list[Text]:
+    def most_relevant(self, room: int) -> list[Text]:
         """Return the marked steps, and as many others as fit. Then spend the remaining lines on them."""
         rows = self._rows
-        marked = {n for n, row in enumerate(rows) if row.is_decisive or 0 < row.event == cause}
+        marked = self._causes | self._decisive
+        # Once the wrong step is known, the reader needs the faults that made it matter.
+        faults = {n for n, row in enumerate(rows) if self._causes and row.is_fault}
         by_relevance = sorted(
-            range(len(rows)), key=lambda place: (place not in marked, rows[place].rank, -place)
+            range(len(rows)), key=lambda n: (n not in marked, n not in faults, rows[n].rank, -n)
         )[:room]
         shares: dict[int, int] = {}
         for place in by_relevance:
@@ -96,7 +102,7 @@ class _Steps:
     def _step(self, place: int, caption: str, changes: Sequence[str]) -> list[Text]:
         left, width = self._left(place), self._width
         indent = " " * len(left)
-        style = _style(self._rows[place])
+        style = self._style(place)
         lines = [styled(line, style) for line in wrapped(caption, width, indent, left)]
         for some in _packed(changes, width - len(indent) - 2):
             changed = wrapped(some, width, f"{indent}    ", f"{indent}  ")
@@ -108,11 +114,15 @@ class _Steps:
         lines = self._step(place, caption, [changes] if changes else [])
         if len(lines) <= share:
             return lines
-        left, style = self._left(place), _style(self._rows[place])
+        left, style = self._left(place), self._style(place)
         characters = (self._width - len(left)) * share
         if changes:  # a long caption must leave them some room
-            caption = cut(caption, max(characters * 3 // 5, characters - len(changes) - 15))
+            caption = _cut_caption(
+                caption, max(characters * 3 // 5, characters - len(changes) - 15)
+            )
             caption += f" {_BAR}{changes}"
+        else:
+            caption = _cut_caption(caption, characters - 15)
         lines = []
         for line in clipped(caption, self._width, share, " " * len(left), left):
             before, bar, after = line.partition(_BAR)
@@ -120,12 +130,22 @@ class _Steps:
             style = "dim" if bar else style
         return lines
 
+    def _is_marked(self, place: int) -> bool:
+        return place in (self._causes or self._decisive)
+
     def _left(self, place: int) -> str:
-        return f"{'>' if self._rows[place].is_decisive else ' '} {self._labels[place]}  "
+        return f"{'>' if self._is_marked(place) else ' '} {self._labels[place]}  "
+
+    def _style(self, place: int) -> str:
+        return "decisive" if self._is_marked(place) else "fault" * self._rows[place].is_fault
 
 
-def _style(row: Row) -> str:
-    return "decisive" if row.is_decisive else "fault" if row.is_fault else ""
+def _cut_caption(caption: str, length: int) -> str:
+    """Shorten a caption. A count of repetitions at its end is kept, because it may be the whole failure."""
+    if len(caption) > length and (found := _REPEATS.search(caption)):
+        remark = f"{found[1]}]"
+        return cut(caption[: found.start()], max(length - len(remark), 1)) + remark
+    return cut(caption, length)
 
 
 def _waiting(sentences: Sequence[str], width: int, most: int | None = None) -> list[Text]:

@@ -41,6 +41,7 @@ from distlab.grader.failures.counterexample import Counterexample, save, trace_f
 from distlab.grader.failures.explain import Explainer, Found
 from distlab.grader.failures.failure_location import (
     decisive_line,
+    earlier_step,
     located,
     shown_by,
     standing,
@@ -242,6 +243,7 @@ def _judged(
                 saved.id,
                 size,
                 decisive=line,
+                earlier_step=earlier_step(performance, verdict, solution),
                 standing=standing(performance, verdict),
             )
             return shown, shown_by(performance, verdict)

@@ -27,6 +27,7 @@ from distlab.grader.failures.cause.suppliers import suppliers
 from distlab.grader.failures.counterexample import Counterexample, forget, load, save, trace_file
 from distlab.grader.failures.failure_location import (
     decisive_line,
+    earlier_step,
     located,
     shown_by,
     standing,
@@ -237,6 +238,7 @@ class Explainer:
             may_shrink=may_shrink,
             was="" if smallest == scenario else scenario.size(),
             decisive=decisive_line(performance, final, self.solution),
+            earlier_step=earlier_step(performance, final, self.solution),
             standing=standing(performance, final),
             printed=printed_in_run(performance),
         )

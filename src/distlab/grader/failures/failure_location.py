@@ -18,6 +18,7 @@ from distlab.grade.lab import Run
 from distlab.grade.runs.blame import written_method
 from distlab.grade.runs.perform import Performance, definition, frame_at
 from distlab.grade.solution import Solution
+from distlab.grader.failures.story_events import handler_of, marked_event
 from distlab.grader.reports.result import Frame, Problem, State
 from distlab.sim.timeline import Calls
 from distlab.trace import Event, Kind
@@ -35,6 +36,17 @@ def decisive_line(
 ) -> tuple[Frame, ...]:
     """Return the student's line that caused the failure: a call with an effect, or the definition of a handler."""
     return decisive_event(performance, verdict, solution)[1]
+
+
+def earlier_step(performance: Performance, verdict: Verdict, solution: Solution | None) -> int:
+    """Return the event that began the step of :func:`decisive_line`, or 0 if a story marks that step as decisive."""
+    number = decisive_event(performance, verdict, solution)[0]
+    if performance.run is None or not number:
+        return 0
+    events = performance.run.trace.by_id()
+    marked = marked_event([events[each] for each in verdict.events if each in events], events)
+    step = handler_of(events[number], events).id
+    return 0 if marked and handler_of(marked, events).id == step else step
 
 
 def decisive_event(

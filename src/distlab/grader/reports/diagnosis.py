@@ -59,7 +59,7 @@ def places_of(
     places += [Place("From", frame) for frame in callers]
     if broken.cause is not None:
         places += _of_cause(broken, broken.cause, story, shows_ours)
-    return places or _last_seen(broken)
+    return places or _last_seen(broken, story)
 
 
 def places_as_html(places: Sequence[Place], *, has_links: bool = False) -> str:
@@ -87,15 +87,17 @@ def _of_cause(broken: Break, cause: Cause, story: Story | None, shows_ours: bool
             evidence = f"{evidence} {_deciding_call(cause, story, shows_ours)}".rstrip()
             return [Place("Cause", first, evidence), *(Place("Or", *each) for each in others)]
         case Basis.FILE:
-            evidence = f"With our version of this file, {cured}. No single function was found."
+            evidence = (
+                f"With our version of this file, {cured}. Trying single functions was inconclusive."
+            )
             file = Place("File", Frame(first.file, 1, "", ""), evidence)
-            seen = [each for each in _last_seen(broken) if each.frame.file == first.file]
+            seen = [each for each in _last_seen(broken, story) if each.frame.file == first.file]
             return [file, *([Place("Maybe", *each) for each in others] or seen)]
         case Basis.VALUE:
             values = cause.noted() if cause.is_tested else ()
             return [Place("Value", *each, is_line=True) for each in values]
         case Basis.RUN:
-            return _with_facts(_last_seen(broken), cause)
+            return _with_facts(_last_seen(broken, story), cause)
         case Basis.COVERAGE:
             return []
 
@@ -104,9 +106,14 @@ def _deciding_call(cause: Cause, story: Story | None, shows_ours: bool) -> str:
     text = cause.contrast if shows_ours and cause.contrast else cause.call
     if not text:
         return ""
-    steps = [row.event for row in story.rows] if story and cause.event else []
-    when = f"step {steps.index(cause.event) + 1}" if cause.event in steps else cause.moment
+    when = _step(cause.event, story) or cause.moment
     return f"At {when}, {text}" if when else text[0].upper() + text[1:]
+
+
+def _step(event: int, story: Story | None) -> str:
+    """Return the story's name for the step that this event began, or "" if it has none."""
+    events = [row.event for row in story.rows] if story and event else []
+    return f"step {events.index(event) + 1}" if event in events else ""
 
 
 def _with_facts(places: list[Place], cause: Cause) -> list[Place]:
@@ -123,11 +130,14 @@ def _with_facts(places: list[Place], cause: Cause) -> list[Place]:
     return places
 
 
-def _last_seen(broken: Break) -> list[Place]:
+def _last_seen(broken: Break, story: Story | None) -> list[Place]:
     if not broken.decisive:
         return []
     if broken.source is Source.UNIT_TEST:
         evidence = "The test called this function last. The mistake may be in an earlier call."
         return [Place("Called", broken.decisive[-1], evidence)]
     evidence = "This is the handler of the decisive step. The mistake may be in an earlier step."
+    if broken.earlier_step:
+        step = _step(broken.earlier_step, story) or "an earlier step"
+        evidence = f"This is the handler of {step}, which led to the failure. The mistake may be elsewhere."
     return [Place("Handler", broken.decisive[0], evidence)]

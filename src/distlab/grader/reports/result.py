@@ -116,6 +116,8 @@ class Break(Struct, frozen=True):
     """Whether minimizing has stopped early, or has not begun."""
     is_traceback: bool = False
     """Whether ``decisive`` is the traceback of a job that raised an exception before the violation."""
+    earlier_step: int = 0
+    """The event of the step in which ``decisive`` ran, if the failure became visible only in a later step."""
 
     def after_death_of_explainer(self) -> Break:
         """Return the failure with a note that the process which was explaining it has died."""

@@ -28,6 +28,8 @@ class Difference(NamedTuple):
     """The field that it is about, such as ``self.votes``."""
     medium: str = ""
     """The medium of the effect that only one version has."""
+    path: str = ""
+    """The expression to which the two versions give different values."""
 
 
 def differences(theirs: Call, ours: Call) -> list[Difference]:
@@ -50,30 +52,37 @@ def described(theirs: Call, ours: Call, found: Sequence[Difference]) -> tuple[st
         shown.pop()
     compared = _compared(shown)
     did = _listed([each.theirs for each in shown if each.theirs])
-    own = f"it {did}" if did else _DECIDES
+    own = f"yours {did}" if did else _DECIDES
     # A field that only our version reads is often the missing condition.
     unread = {name: text for name, text in ours.inputs.items() if name not in theirs.inputs}
     inputs = theirs.inputs if theirs.result != "None" else {}
     both = unread | dict(inputs) if theirs.result != ours.result else {}
     return (
-        f"{_arguments(theirs.arguments, inputs, LONGEST - len(own))}{own}.",
-        compared and f"{_arguments(theirs.arguments, both, LONGEST - len(compared))}{compared}.",
+        _sentence(_arguments(theirs.arguments, inputs, LONGEST - len(own)), own),
+        compared
+        and _sentence(_arguments(theirs.arguments, both, LONGEST - len(compared)), compared),
     )
 
 
-_DECIDES = "its call decides the failure"
+def _sentence(arguments: str, outcome: str) -> str:
+    return arguments + outcome + "." * (not outcome.endswith("..."))
+
+
+_DECIDES = "your call decides the failure"
 
 
 def _compared(found: Sequence[Difference]) -> str:
     theirs = _listed([each.theirs for each in found if each.theirs])
     ours = _listed([each.ours for each in found if each.ours])
+    if len(found) == 1 and found[0].path:
+        ours = ours.replace(f"sets {found[0].path} to", "sets it to", 1)
     if len(found) == 1 and theirs.startswith("returned ") and ours.startswith("returns "):
-        return f"it {theirs} instead of {ours.removeprefix('returns ')}"
+        return f"yours {theirs} instead of {ours.removeprefix('returns ')}"
     if theirs and ours:
         is_paired = all(each.theirs and each.ours for each in found)
-        return f"it {theirs}; {'' if is_paired else 'instead, '}ours {ours}"
+        return f"yours {theirs}; {'' if is_paired else 'instead, '}ours {ours}"
     if theirs:
-        return f"it {theirs}; ours does not"
+        return f"yours {theirs}; ours does not"
     return f"ours also {ours}" if ours else ""
 
 
@@ -119,6 +128,9 @@ def _apart(one: str, other: str) -> tuple[str, str]:
     start = (min(len(one), len(other)) if same is None else same) - LONGEST_VALUE // 3
     if max(len(one), len(other)) <= LONGEST_VALUE or start <= LONGEST_VALUE // 3:
         return _short(one), _short(other)
+    # Begin with a whole field or item, which is the same in both values.
+    end = start + LONGEST_VALUE // 3
+    start = next((n for n in range(end, start - 1, -1) if one[:n].endswith(", ")), start)
     return _short(f"...{one[start:]}"), _short(f"...{other[start:]}")
 
 
@@ -133,6 +145,7 @@ def _of_result(theirs: Call, ours: Call) -> Iterator[Difference]:
 
 
 def _of_state(theirs: Call, ours: Call) -> Iterator[Difference]:
+    seen = set()
     for name, value in theirs.after.items():
         if ours.after.get(name, value) == value:
             continue
@@ -144,7 +157,12 @@ def _of_state(theirs: Call, ours: Call) -> Iterator[Difference]:
             yield Difference("", f"changes {what}{_change(old, right)}", field)
         else:
             new, right = _apart(new, right)
-            yield Difference(f"set {what} to {new}", f"sets it to {right}", field)
+            # An argument may be a part of the node's state, and then has the same difference.
+            if (key := (what.rpartition(".")[2], new, right)) not in seen:
+                seen.add(key)
+                yield Difference(
+                    f"set {what} to {new}", f"sets {what} to {right}", field, path=what
+                )
 
 
 def _change(old: str, new: str) -> str:

@@ -207,7 +207,7 @@ class Locator:
             has_run = found is None or found.involves(helper.short_name)
             if helper not in cures and has_run and self._is_bypassed(helper, first):
                 notes[helper] = f"It runs as part of {first.short_name}, so it was replaced too."
-        notes |= dict.fromkeys(others, "Our version of this function has the same effect.")
+        notes |= dict.fromkeys(others, "Replacing only this function works too.")
         chosen = list(notes)[:MOST_PLACES]
         cause = Cause(
             tuple(map(_definition, chosen)),
