@@ -213,6 +213,8 @@ class Bench(Solo):
     """The harness whose node ran a handler most recently."""
     turns: ClassVar[deque[Turn]] = deque(maxlen=TURNS)
     """The most recent handlers of all harnesses since ``latest`` was None."""
+    on_turn: ClassVar[Callable[[Bench, Turn], None] | None] = None
+    """If it is set, it is called after each handler."""
     _repeats = ""
     """The text of the timer in the last line of ``story``, if its handler had no output."""
 
@@ -250,6 +252,8 @@ class Bench(Solo):
         lines = tuple(self.story[steps - 1 :])
         turn = Turn(self.address, lines, tuple(outputs), tuple(messages), is_timer)
         Bench.turns.append(turn)
+        if Bench.on_turn is not None:
+            Bench.on_turn(self, turn)
         return effects
 
     def crash(self) -> None:
