@@ -56,6 +56,24 @@ def test_feedback_names_the_cause_but_not_what_our_function_returns(name):
     assert "777" not in shown
 
 
+def test_the_json_export_omits_only_what_our_function_returns():
+    exported = exports.from_json(exports.WRITERS["json"](report_of(EXPERIMENT)))
+    assert exported == report_of(replace(EXPERIMENT, cause=replace(EXPERIMENT.cause, contrast="")))
+
+
+def test_a_students_text_does_not_control_the_terminal():
+    report = report_of(crash("\x1b[2Jgone", "\x1b[31m"), State.CRASHED)
+    (lab,) = report.labs
+    lines = FailureScreen(report, lab, lab.parts[0], lab.parts[0].promises[0]).render(80)
+    assert all(line.plain.isprintable() for line in lines)
+    assert any("gone" in line.plain for line in lines)
+
+
+def test_the_traceback_of_a_job_in_an_older_result_is_no_handler():
+    old = Break("It failed. Before that, a job raised KeyError", "run 1", decisive=(s.LINE,))
+    assert "<b>Where:</b>" in labs_of(report_of(old))
+
+
 def test_the_terminal_of_a_student_who_has_our_function_compares_the_results():
     report = report_of(EXPERIMENT)
     (lab,) = report.labs

@@ -53,7 +53,7 @@ def edit(student, module, old, new):
 
 
 def test_after_a_step_passes_the_next_one_is_a_task(student):
-    screen(student, EXTENDS - 1)
+    screen(student, EXTENDS - 1, has_stubs=True)
     for _ in range(2):
         shown = screen(student, EXTENDS)
         assert "4 of 7 steps pass" in shown
@@ -67,16 +67,19 @@ def test_after_a_step_passes_the_next_one_is_a_task(student):
         ("server", "def on_start(self, unused=0)", "FAIL"),
         ("server", "def  on_start(self)", "to do"),
         ("client", "def on_start(self, unused=0)", "to do"),
+        ("server", "limit = 3\n    def on_start(self)", "FAIL"),
     ],
 )
 def test_only_a_change_to_the_steps_code_makes_it_a_failure(student, module, new, word):
-    screen(student, EXTENDS - 1)
+    screen(student, EXTENDS - 1, has_stubs=True)
     screen(student, EXTENDS)
     edit(student, module, "def on_start(self)", new)
     assert f"{word} 5" in screen(student, EXTENDS)
 
 
-@pytest.mark.parametrize("earlier", [(), (1,), (EXTENDS + 1,), (EXTENDS + 1, EXTENDS - 1)])
+@pytest.mark.parametrize(
+    "earlier", [(), (1,), (EXTENDS - 1,), (EXTENDS + 1,), (EXTENDS + 1, EXTENDS - 1)]
+)
 def test_a_program_that_may_be_finished_has_nothing_to_do(student, earlier):
     for failing in earlier:
         screen(student, failing)
@@ -93,5 +96,5 @@ def test_later_stubs_show_that_a_program_is_not_finished(student):
 def test_a_damaged_record_of_the_steps_is_replaced(student, content):
     screen(student, 1)
     (student.project / ".distlab/steps.json").write_bytes(content)
-    screen(student, EXTENDS - 1)
+    screen(student, EXTENDS - 1, has_stubs=True)
     assert "to do 5" in screen(student, EXTENDS)

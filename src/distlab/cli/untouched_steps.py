@@ -32,6 +32,8 @@ class Reached(Struct, frozen=True):
     number: int
     code: str = ""
     """The digest of the step's code before the student began it, or "" if they had begun already."""
+    is_task: bool = False
+    """Whether the student reached it while writing the part, rather than while debugging a finished program."""
 
 
 def with_untouched_steps(report: Report) -> Report:
@@ -58,16 +60,16 @@ def with_untouched_step(lab: str, result: PartResult) -> PartResult:
         before = None  # the student has begun the part again
     now = Reached(len(part.steps) + 1)
     if step is not None:
-        is_fresh = _extends(part, step) and _is_just_reached(result, step, before)
-        now = Reached(step.number, _digest(lab, part, step) if is_fresh else "")
+        is_task = _is_just_reached(result, step, before)
+        code = _digest(lab, part, step) if is_task and _extends(part, step) else ""
+        now = Reached(step.number, code, is_task)
     if before is None or before.number < now.number:
-        write(own_folder() / FILE, msgspec.json.encode(memory | {key: now}))
+        with suppress(OSError):
+            write(own_folder() / FILE, msgspec.json.encode(memory | {key: now}))
         before = now
-    if (
-        step is None
-        or not step.has_failed
-        or before != Reached(step.number, _digest(lab, part, step))
-    ):
+    if step is None or not step.has_failed or before.number != step.number:
+        return result
+    if before.code != _digest(lab, part, step):
         return result
     to_do = replace(step, state=State.NOT_STARTED, failure=None)
     return replace(result, steps=tuple(to_do if one is step else one for one in result.steps or ()))
@@ -81,13 +83,13 @@ def _extends(part: Part, step: StepResult) -> bool:
 
 
 def _is_just_reached(result: PartResult, step: StepResult, before: Reached | None) -> bool:
-    """A program without stubs may be finished, unless the previous step was still open a moment ago."""
-    has_stubs = any(later.unwritten for later in (result.steps or ())[step.number :])
-    return has_stubs or (before is not None and before.number == step.number - 1)
+    """A program without stubs may be finished, unless the previous step was a task a moment ago."""
+    has_stubs = any(each.unwritten for each in (result.steps or ())[step.number - 1 :])
+    return has_stubs or (before is not None and before.is_task and before.number == step.number - 1)
 
 
 def _digest(lab: str, part: Part, step: StepResult) -> str:
-    """Return a digest of the step's functions and of the student's own helpers. Comments and layout do not count."""
+    """Return a digest of the part's files, without the other steps' functions. Comments and layout do not count."""
     of_others = {name for one in part.steps for name in one.writes}
     of_others -= set(part.steps[step.number - 1].writes)
     digest = hashlib.sha256()
@@ -98,7 +100,9 @@ def _digest(lab: str, part: Part, step: StepResult) -> str:
         ):
             tree = ast.parse((root() / "labs" / lab / f"{module}.py").read_bytes())
             for name, function in functions_in(tree, module):
-                digest.update(b"" if name in of_others else ast.dump(function).encode())
+                if name in of_others:
+                    vars(function).clear()
+            digest.update(ast.dump(tree).encode())
     return digest.hexdigest()
 
 

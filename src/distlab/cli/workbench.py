@@ -108,11 +108,14 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     began = time.monotonic()
     solution = load_solution(lab, part)
     grading = Grading(lab, part, solution, seed=SEED, prefers_runs=True, progress=progress)
-    result = grading.grade()
+    result, folded = grading.grade(), ""
     if part.steps and not result.is_passed:
         explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)
         steps = StepChecks(lab, part, solution).results(explainer, defers=False)
-        result = with_untouched_step(lab.name, msgspec.structs.replace(result, steps=steps))
+        checked = msgspec.structs.replace(result, steps=steps)
+        if (result := with_untouched_step(lab.name, checked)) != checked:
+            summary = "<summary>If you have done this step already: why its check fails</summary>"
+            folded = f"<details>{summary}{explained(checked)}</details>\n"
     elif result.unstarted:
         results = results_so_far(lab, part, solution, result.unstarted, grading.so_far())
         result = msgspec.structs.replace(result, so_far=results)
@@ -126,6 +129,7 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     return Graded(
         f"{lab.name_of(part)}: {result.earned} of {result.points} points{so_far}",
         explained(result, pictures, _hints(lab_name, result), _stories(pictures), stubs)
+        + folded
         + warnings(found)
         + "".join(f'<p><span class="odd">warning</span> {escape(w)}\n' for w in result.warnings)
         + promises_of(_without_runs(result)),

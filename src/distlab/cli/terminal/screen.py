@@ -159,7 +159,12 @@ def _speaks_only_ascii(stream: IO[str]) -> bool:
 
 def styled(text: str, style: str = "") -> Text:
     """Return the text in one of the :data:`STYLES`."""
-    return Text(text, style=STYLES.get(style, ""), no_wrap=True)
+    return Text(_without_escapes(text), STYLES.get(style, ""), no_wrap=True)
+
+
+def _without_escapes(text: str) -> str:
+    """A student's exception or source line could otherwise clear the screen."""
+    return text.replace("\x1b", "?").replace("\x9b", "?")
 
 
 def joined(*pieces: tuple[str, str] | str) -> Text:
@@ -167,7 +172,7 @@ def joined(*pieces: tuple[str, str] | str) -> Text:
     line = Text(no_wrap=True)
     for piece in pieces:
         text, style = (piece, "") if isinstance(piece, str) else piece
-        line.append(text, STYLES.get(style, ""))
+        line.append(_without_escapes(text), STYLES.get(style, ""))
     return line
 
 

@@ -14,7 +14,6 @@ from distlab.course.pages.states import WORDS
 from distlab.course.publish.lab_readme import named_functions
 from distlab.grade.lab import Lab, Part
 from distlab.grade.problems import ACCEPTED
-from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.placeholders import part_in
 from distlab.grade.solution import load_definition
 from distlab.grader.reports.result import Break, LabResult, PartResult, State, StepResult
@@ -50,8 +49,13 @@ class StepList:
             for text in advice(self.lab.name, self.part.code, step, failed) if is_open else ():
                 lines += map(styled, wrapped(text, width, f"{_INDENT}  ", _INDENT))
         if not failed:  # otherwise its report ends with these
-            hint = f"make hint LAB={self.lab.argument} PART={self.part.code.lower()}"
-            lines += command_lines([("hint", hint), ("read", f"docs/{current.page}")], width)
+            which = f"LAB={self.lab.argument} PART={self.part.code.lower()}"
+            commands = [("hint", f"make hint {which}"), ("read", f"docs/{current.page}")]
+            if not (current.unwritten or current.failure):
+                text = "If you have done that already, see why its check fails."
+                lines += map(styled, wrapped(text, width, _INDENT, _INDENT))
+                commands.append(("why", f"make grade {which} DETAILS=1"))
+            lines += command_lines(commands, width)
         return lines
 
 
@@ -97,8 +101,6 @@ def _task(lab: Lab, part: Part, step: StepResult) -> Iterator[str]:
     earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
     if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
         yield f"Extend {named_functions(extended).replace('`', '')}"
-    if not step.unwritten and not broken:
-        yield adapt_commands("To see what its check finds now, add DETAILS=1")
     if broken and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)
 

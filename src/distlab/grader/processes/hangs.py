@@ -15,8 +15,8 @@ from distlab.grade.project.layout import root
 from distlab.grader.processes.cache_files import snapshot
 from distlab.grader.processes.request import Ask, CheckSteps, Explain, GradePart, Replay
 
-_Program = tuple[str, str, str]
-"""A lab, a part and a solution."""
+_Program = tuple[str, str, str, str]
+"""A lab, a part, a solution, and the code for the other parts."""
 
 
 class Hangs:
@@ -37,7 +37,7 @@ class Hangs:
             if (files := snapshot([root() / "labs"])) != self._files:
                 # A child that still runs the old code keeps the old containers.
                 self._files, self._found, self._suspected = files, {}, set()
-            found = self._found.setdefault((ask.lab, ask.part, ask.solution), [])
+            found = self._found.setdefault((ask.lab, ask.part, ask.solution, ask.prior), [])
             suspected = self._suspected
 
         def note(news: Suspicion | Hang) -> None:
@@ -52,7 +52,7 @@ class Hangs:
 
 
 def _decides_points(ask: Ask) -> bool:
-    """A comparison with the student's own modules is not stored, and nor is a terminal's grading with fewer runs."""
+    """A comparison with the student's own modules gives no points, and nor does a terminal's shorter grading."""
     return isinstance(ask, GradePart) and ask.keep and not (ask.defers and ask.runs is not None)
 
 

@@ -52,7 +52,7 @@ def places_of(
     With ``shows_ours``, the evidence may say what our solution does. That is only for a student who has that solution.
     """
     frames = broken.problem.frames if broken.problem else ()
-    if broken.is_traceback:
+    if broken.is_traceback or "Before that, a job raised" in broken.reason:  # as in older results
         frames = broken.decisive
     places = [Place("Where", frame, is_line=True) for frame in frames[-1:]]
     callers = reversed(frames[-1 - MOST_CALLERS : -1])

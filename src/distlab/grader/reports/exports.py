@@ -42,6 +42,18 @@ def to_json(report: Report) -> str:
     return _json(report)
 
 
+def _to_shareable_json(report: Report) -> str:
+    """Return :func:`to_json` without what our solution does, because an export may be handed to a student."""
+
+    def cleared(value: Any) -> Any:
+        if isinstance(value, dict):
+            ours = {"contrast": ""} if "basis" in value and "places" in value else {}
+            return {key: cleared(each) for key, each in value.items()} | ours
+        return [cleared(each) for each in value] if isinstance(value, list | tuple) else value
+
+    return _json(cleared(msgspec.to_builtins(report)))
+
+
 def from_json(text: str | bytes) -> Report:
     """Read a report that :func:`to_json` wrote. Raises ``msgspec.DecodeError``."""
     return msgspec.json.decode(text, type=Report)
@@ -380,7 +392,7 @@ def _json(value: Any) -> str:
 
 
 WRITERS: dict[str, Callable[[Report], str]] = {
-    "json": to_json,
+    "json": _to_shareable_json,
     "gradescope": to_gradescope,
     "junit": to_junit,
     "csv": to_csv,

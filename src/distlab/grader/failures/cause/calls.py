@@ -141,6 +141,8 @@ class Switch:
         return result
 
     def _text(self, value: object) -> str:
+        if isinstance(value, bytes):
+            return repr(value[:200])
         return fields_as_text({"": [value]}, self._hidden)[""][1:-1]
 
     def _state(self, owner: str, node: Node | None, values: Mapping[str, Any]) -> dict[str, str]:
