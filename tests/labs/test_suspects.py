@@ -14,11 +14,11 @@ pytestmark = pytest.mark.system
 def cause_with(tmp_path, monkeypatch):
     """A function that grades the alternative solution with some texts replaced, and returns the first cause."""
 
-    def cause_with(lab, part, module, edits, isolation="plain"):
+    def cause_with(lab, part, module, edits, isolation="plain", base="alternative", field="cause"):
         shutil.copytree(root() / "labs", tmp_path / "labs")
         for name in ("grading", "solutions"):
             (tmp_path / name).symlink_to(root() / name)
-        text = (root() / "solutions" / lab / "alternative" / module).read_text()
+        text = (root() / "solutions" / lab / base / module).read_text()
         for old, new in edits.items():
             assert old in text
             text = text.replace(old, new)
@@ -26,7 +26,7 @@ def cause_with(tmp_path, monkeypatch):
         monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
         request = Request(labs=(lab,), part=part, runs=0, isolation=isolation)
         (result,) = grade(request).labs[0].parts
-        return next(promise.broken.cause for promise in result.promises if promise.broken)
+        return next(getattr(promise.broken, field) for promise in result.promises if promise.broken)
 
     return cause_with
 
@@ -44,3 +44,9 @@ def test_a_correct_helper_is_not_named_with_the_caller_that_omits_its_sync(cause
     edits = {"sync(*written, TABLES)": "sync(*written * (merge is minor_merge), TABLES)"}
     cause = cause_with("lab9_store", "B", "merges.py", edits)
     assert [place.function for place in cause.places] == ["run_merge"]
+
+
+def test_the_handler_is_the_function_to_which_a_method_passes_the_event(cause_with):
+    edits = {"server.voted_for in (None, sender)": "True"}
+    found = cause_with("lab2_log", "D1", "election.py", edits, "sealed", "reference", "decisive")
+    assert (found[0].file, found[0].function) == ("labs/lab2_log/election.py", "on_request_vote")

@@ -123,7 +123,8 @@ class FailedRun:
         program = members[Address(event.node)].program
         by_class = {f.name.rpartition(".")[0]: f for f in self._sources if f.short_name == name}
         bases = [each.__name__ for each in program.__mro__]
-        owners = [base for base in bases if base in by_class]
+        # A method may only pass the event on to a function of the same name, as Raft's do.
+        owners = [base for base in ("", *bases) if base in by_class]
         # A sandbox proxy lacks the program's base classes.
         if not owners and self._is_sandboxed:
             owners = [*by_class.keys() - {member.program.__name__ for member in members.values()}]

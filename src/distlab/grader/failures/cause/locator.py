@@ -250,9 +250,16 @@ class Locator:
         performance = recording.performance
         run = FailedRun(performance, self._sources(), is_sandboxed=self._solution.is_sandboxed)
         verdict = judge(promise, performance)
-        if not broken.decisive and verdict.events and not verdict.is_absence:
-            event = decisive_event(performance, verdict)[0] or verdict.events[-1]
-            broken = replace(broken, decisive=tuple(map(_definition, run.handler_of(event))))
+        frames = broken.decisive
+        if len(frames) > 1:
+            # A method may only pass the event on to a function of the same name, as Raft's do.
+            broken = replace(broken, decisive=frames[frames[0].function == frames[1].function :])
+        elif verdict.events and not verdict.is_absence:
+            solution = self._solution if frames else None
+            event = decisive_event(performance, verdict, solution)[0] or verdict.events[-1]
+            handlers = tuple(map(_definition, run.handler_of(event)))
+            if not frames or (handlers and handlers[0].file != frames[0].file):
+                broken = replace(broken, decisive=handlers)
         for function, note in run.leads().items():
             if function not in cleared:
                 fact = Cause((_definition(function),), Basis.RUN, notes=(note,), is_tested=True)
