@@ -39,11 +39,12 @@ class Keeper(Node):
         return self.kept
 """
 HONEST = ("a-honest", "zz-honest")
-SILENT = {name for name, text in PROGRAMS.items() if "# says: did not return" in text}
-SILENT -= {"endless_loop", "endless_log"}
-"""These hang without a message, so a shorter limit gives the same verdict. One plain loop keeps the full limit."""
+ENDLESS = {name for name, text in PROGRAMS.items() if "# says: did not return" in text}
+ENDLESS -= {"endless_loop"}
+"""These never return, so a shorter limit gives the same verdict. One plain loop keeps the full limit."""
 SHORT_LIMITS = """
-from distlab.grader.sandbox import link
+from distlab.grader.sandbox import link, solution
+solution.UNIT_TEST_LIMIT = 8.0
 link.RUN_LIMIT, link.SILENCE_AGAIN, link.LAST_WORDS, link.STILL_LOOKS = 1.0, 0.3, 0.3, 200
 """
 
@@ -53,10 +54,10 @@ def records(request, tmp_path_factory: pytest.TempPathFactory) -> dict[str, Reco
     """Grade the submissions of all selected tests."""
     cases = [item for item in request.session.items if item.path == request.path]
     chosen = {item.callspec.id for item in cases if hasattr(item, "callspec")} | {*ALSO}
-    short = size(SILENT, set())
+    short = size(ENDLESS, set())
     return {
         **graded(tmp_path_factory.mktemp("hostile"), chosen - short, ""),
-        **graded(tmp_path_factory.mktemp("silent"), chosen & short, SHORT_LIMITS),
+        **graded(tmp_path_factory.mktemp("endless"), chosen & short, SHORT_LIMITS),
     }
 
 

@@ -33,7 +33,7 @@ def test_retention_does_not_excuse_a_lookup_that_misses_the_newest_segment(refer
     oracle.asked("client", brokers.Produce(1, "p", brokers.ALL, reference.sealed("old")), 0)
     oracle.answered("client", brokers.Produced(1, "p", base_offset=0), 0)
     oracle.asked("client", brokers.ListOffsets(2, "p", 0), 5 * MS)
-    with pytest.raises(Wrong, match="is at offset 0"):
+    with pytest.raises(Wrong, match="wrong offset"):
         oracle.answered("client", brokers.ListedOffset(2, "p", offset=-1), 5 * MS)
 
 

@@ -161,9 +161,8 @@ def _check_spread(kind: str, targets: int, counts: list[int]) -> None:
         "partial_key": used == min(2, targets) and max(counts) - min(c for c in counts if c) <= 1,
     }
     why = (
-        f"The {kind} partitioner divided 310 records incorrectly among "
-        f"{counted(targets, 'downstream subtask')}, which received {listed([*map(str, counts)])} "
-        f"records. {SPREAD.get(kind)}"
+        f"The {kind} partitioner divided 310 records wrongly among {counted(targets, 'downstream subtask')}, "
+        f"which received {listed([*map(str, counts)])} records. {SPREAD.get(kind)}"
     )
     require(is_right.get(kind, True), why)
 
