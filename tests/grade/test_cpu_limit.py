@@ -1,5 +1,6 @@
 """Code that does not return is interrupted, and code that is known to hang is interrupted immediately."""
 
+import gc
 import signal
 import subprocess
 import sys
@@ -35,6 +36,26 @@ def test_a_function_that_did_not_return_once_is_not_waited_for_again() -> None:
         busy(100)
     with pytest.raises(Stuck), processor_time(60, (__file__,)):
         busy(30)
+
+
+def test_a_callback_of_the_garbage_collector_is_not_interrupted() -> None:
+    finished = []
+
+    def callback(phase, info):
+        until = time.process_time() + 0.3
+        while time.process_time() < until:
+            pass
+        finished.append(phase)
+
+    def collect_and_hang():
+        gc.collect(0)
+        gc.callbacks.remove(callback)
+        endless()
+
+    gc.callbacks.append(callback)
+    with pytest.raises(Stuck), processor_time(0.05):
+        collect_and_hang()
+    assert finished[:2] == ["start", "stop"]
 
 
 def test_other_functions_keep_their_full_time_limit() -> None:

@@ -10,6 +10,7 @@ from __future__ import annotations
 
 import contextlib
 import faulthandler
+import gc
 import io
 import os
 import signal
@@ -176,6 +177,11 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         if frame is not None and frame.f_code is processor_time.__exit__.__code__:
             return
         if self._innermost() is not self:  # another limit is being entered or left
+            return
+        # Python ignores an exception in a callback of the garbage collector, such as that of Hypothesis.
+        if frame is not None and frame.f_code in (
+            getattr(c, "__code__", None) for c in gc.callbacks
+        ):
             return
         self._ticks += 1
         lasting = self._calls.sample(frame, _used())

@@ -38,9 +38,8 @@ from distlab.grader.failures.minimise import BUDGET
 from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
 from distlab.grader.failures.recording import record
-from distlab.grader.failures.sameness import is_same_violation
 from distlab.grader.failures.second_opinion import SecondOpinion
-from distlab.grader.failures.shrinking import Shrinking, Symptom
+from distlab.grader.failures.shrinking import Shrinking, Symptom, is_same_violation
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break, Frame, Problem, State
 from distlab.grader.reports.sources import Source, label

@@ -45,7 +45,7 @@ from distlab.grader.failures.cause.syntax import Syntax, syntax_of
 from distlab.grader.failures.failure_location import decisive_event
 from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
-from distlab.grader.failures.sameness import is_same_violation
+from distlab.grader.failures.shrinking import is_same_violation
 from distlab.grader.failures.story import narrator_of
 from distlab.grader.reports.result import Basis, Break, Cause, Frame, State
 from distlab.grader.sandbox.copies import HAS_COPIES, Copy
