@@ -36,14 +36,14 @@ def test_a_forgotten_breakpoint_costs_no_points(tmp_path, options):
 def test_a_syntax_error_is_in_no_function(tmp_path):
     solve(tmp_path, "def f(:")
     output = " ".join(output_of(tmp_path, *GRADE, code=1).split())
-    assert f"ended in SyntaxError (labs/{LAB}/office.py:1)" in output
+    assert f"Where: labs/{LAB}/office.py:1 def f(:" in output
 
 
 @pytest.mark.system
 def test_an_infinite_loop_is_reported_in_the_terms_of_a_script(tmp_path):
     solve(tmp_path, "while True: pass")
     output = " ".join(output_of(tmp_path, *GRADE, code=1).split())
-    assert f"ended in a timeout in <module> (labs/{LAB}/office.py:1)" in output
+    assert f"Where: labs/{LAB}/office.py:1, in <module> while True: pass" in output
     assert "handler" not in output
 
 
