@@ -187,7 +187,7 @@ def test_a_node_can_replay_the_run_of_a_script():
 @pytest.mark.system
 def test_the_report_of_a_race_says_what_changed_while_the_thread_was_stalled(tmp_path):
     bug = "--solution=mutant:script-proposes-when-deposed"
-    shown = said(project_with(tmp_path, []), *GRADE, "--promise=DP-S1", bug)
+    shown = said(project_with(tmp_path, []), *GRADE, "--promise=DP-S1", "--details", bug)
     assert re.search(r"stalls for [\d.]+ m?s before kv.py:\d+", shown)
     assert re.search(r"in serve_clients, where .*? raft.role \('leader' -> 'follower'\)", shown)
 

@@ -61,4 +61,4 @@ def test_messages_between_the_threads_of_a_program_are_not_judged(tmp_path):
     office.rename(office.with_name("helper.py"))
     office.write_text(PROXY)
     shown = output_of(project, "grade", "--part=14A", "--schedule=no faults")
-    assert shown.count("  ok ") == 3
+    assert "ok       3 promises" in shown
