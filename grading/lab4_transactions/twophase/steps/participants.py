@@ -248,5 +248,5 @@ def numbers_incarnations(solution: Solution) -> None:
         node.must_vote(
             before,
             "no",
-            "A Prepare for work of an earlier incarnation must get a no vote. Its life field tells them apart.",
+            "A Prepare for work of an earlier incarnation must get a no vote. Prepare.life names the incarnation.",
         )

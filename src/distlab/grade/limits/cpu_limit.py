@@ -39,7 +39,7 @@ RUN_LIMIT = 5.0
 """The CPU time limit for a unit test, and for every 10,000 events of a run, in seconds. It only ends a hang."""
 
 SUSPICIOUS = 2.0
-"""The CPU seconds in one call after which the user is told about it. The call continues."""
+"""The CPU seconds in one call after which it is reported to the user. The call continues."""
 
 COUNTED_LIMIT = 12 * RUN_LIMIT
 """The CPU time limit for a unit test that limits the executed lines. It only ends work that executes no lines."""

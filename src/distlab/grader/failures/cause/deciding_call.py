@@ -40,7 +40,7 @@ class DecidingCall(NamedTuple):
     """The media of the differences."""
 
     def involves(self, helper: str) -> bool:
-        """Return whether the helper ran in this call, and did not only have effects in which both versions agree."""
+        """Return whether the helper ran in this call. It does not count if both versions agree on its effects."""
         used = {medium for name, medium in self.call.media if name == helper}
         is_unrelated = used and self.media and self.media.isdisjoint({"", *used})
         return helper in self.call.functions and not is_unrelated

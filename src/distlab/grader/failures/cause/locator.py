@@ -3,7 +3,7 @@
 The failing test is repeated with the reference's version of each module, and of each function that it executes. A
 replacement is a *cure* if the test then keeps all promises. One that leaves the same failure *clears* the student's
 version. One that crashes or fails differently proves nothing, because the two programs may represent their state
-differently. A cure may also avoid the bug by chance, so cures are compared on other failing tests. For the best cure,
+differently. A cure may also change only the timing, so cures are compared on other failing tests. For the best cure,
 :mod:`.deciding_call` finds the call that matters.
 
 Coverage and the lab's narrator only decide the order of the experiments. Without the reference or ``fork``, and in the
@@ -443,7 +443,7 @@ class Locator:
     def _in_curing_halves(
         self, group: list[Function], failure: _Measured, cures: Sequence[Function]
     ) -> Iterator[Function]:
-        """Bisect the group. The first half may cure the test by chance, so go on until there is a sure cure."""
+        """Bisect the group. The first half may change only the timing, so continue until a cure is certain."""
         if len(group) == 1:
             yield from group
             return
