@@ -3,7 +3,8 @@
 A part is graded with only its own solution blocks filled in. Whenever the grading reaches the placeholder of
 another part, that part is filled in too. If the verdicts still differ from those of the whole reference, every
 part is filled in, and then each one that makes no difference is removed again. Finally, the later parts are
-replaced by their fakes in ``grading/LAB/fakes/``, as far as that changes no verdict.
+replaced by their fakes in ``grading/LAB/fakes/``, as far as that changes no verdict. For each later part, the
+promises and steps that do not pass with its fakes or stubs are listed.
 
     python -m tools.part_needs [--check] [--outdated] [--runs N] [--part CODE] [LAB ...]
 """
@@ -15,6 +16,7 @@ from collections.abc import Collection
 from contextlib import closing
 from functools import cache
 from pathlib import Path
+from unittest import mock
 
 import click
 import msgspec
@@ -24,12 +26,15 @@ from distlab.course.assignments.loading import load_lab
 from distlab.course.publish.skeleton import Style, derive
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import Needs, fake_of, measured_needs, needs_of
+from distlab.grade.loading.withholding import Withholding
+from distlab.grade.problems import SETTLED
 from distlab.grade.project.layout import lab_names, root, solutions_folder
 from distlab.grade.project.markers import blocks
 from distlab.grade.solution import Solution
 from distlab.grader.engine.grading import Grading
+from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.processes.runner import parts_of
-from distlab.grader.reports.result import PartResult, State
+from distlab.grader.reports.result import PartResult, State, StepResult
 from distlab.grader.sandbox.copies import Copy
 
 _PLACEHOLDER = re.compile(r'(raise NotImplementedError\()"\d*([A-Z]\d?)"\)')
@@ -69,7 +74,41 @@ def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
     ]
     while faked and not is_as_whole(grade(lab, part, runs, solved, faked=faked)):
         del faked[0]
-    return Needs(tuple(needed), tuple(faked), tuple(interleaved))
+    needs = Needs(tuple(needed), tuple(faked), tuple(interleaved))
+    return msgspec.structs.replace(needs, waits=measure_waits(lab, part, runs, needs))
+
+
+def measure_waits(
+    lab: Lab, part: Part, runs: int | None, needs: Needs
+) -> dict[str, tuple[str, ...]]:
+    """Return what cannot be graded in the absence of each later part. The ``faked`` parts are absent too."""
+    codes = [each.code for each in lab.parts]
+    solved = {part.code, *needs.parts}
+    later = [code for code in needs.required if codes.index(code) > codes.index(part.code)]
+    of_fakes = _failing(lab, part, runs, solved, needs.faked) if needs.faked and part.steps else ()
+    waits = dict.fromkeys(needs.faked, of_fakes)
+    for code in later:
+        failing = _failing(lab, part, runs, solved, [code, *needs.faked])
+        waits[code] = tuple(name for name in failing if name not in of_fakes)
+    return {code: waits[code] for code in codes if waits.get(code)}
+
+
+def _failing(
+    lab: Lab, part: Part, runs: int | None, solved: Collection[str], absent: Collection[str]
+) -> tuple[str, ...]:
+    """Return the promises and steps that fail. Crashed runs also cost the unit tests' points, so they go first."""
+    failing: list[str] = []
+    while True:
+        result = grade(lab, part, runs, solved, faked=absent, waiting=failing, has_steps=True)
+        lost = {each.code for each in result.promises if each.state not in SETTLED}
+        if not lost:
+            break
+        failing += [p.code for p in part.promises if p.code in lost and p.judge] or lost
+    steps = zip(part.steps, result.steps or (), strict=True)
+    return (
+        *(promise.code for promise in part.promises if promise.code in failing),
+        *(step.section for step, found in steps if found.state not in SETTLED),
+    )
 
 
 def is_outdated(lab: Lab, part: Part) -> bool:
@@ -91,10 +130,13 @@ def grade(
     *,
     faked: Collection[str] = (),
     cut: str = "",
+    waiting: Collection[str] = (),
+    has_steps: bool = False,
 ) -> PartResult:
     """Grade the reference with only the blocks of ``solved`` filled in, and with the fakes of ``faked``.
 
-    The blocks of part ``cut`` are left out of the modules that also have blocks of another part.
+    The blocks of part ``cut`` are left out of the modules that also have blocks of another part. The promises in
+    ``waiting`` are not graded.
     """
     given = root() / "grading" / lab.name / "given"
     fakes = (fake_of(root(), lab, m) for code in faked for m in lab.part(code).modules)
@@ -109,11 +151,24 @@ def grade(
         def graded(_: None) -> PartResult:
             overlay(lab.package, [given, folder], pins, [file.stem for file in given.glob("*.py")])
             solution = Solution(lab, "own", [folder], pins.values())
-            return Grading(lab, part, solution, runs=runs, keep=False, guard_runs=0).grade()
+            names = dict.fromkeys(waiting, tuple(faked))
+            with mock.patch.object(Withholding, "waiting", return_value=names):
+                result = Grading(lab, part, solution, runs=runs, keep=False, guard_runs=0).grade()
+                checks = StepChecks(lab, part, solution)
+            steps = _each_step(part, checks) if has_steps else ()
+            return msgspec.structs.replace(result, steps=steps)
 
         with closing(Copy(lambda: graded)) as copy:
             result: PartResult = copy.ask(None)
     return result
+
+
+def _each_step(part: Part, checks: StepChecks) -> tuple[StepResult, ...]:
+    """Check every step, although a student's report leaves out those after a failed run."""
+    return tuple(
+        StepResult(number, step.title, State.FAILED if checks.first_failure(step) else State.PASSED)
+        for number, step in enumerate(part.steps, 1)
+    )
 
 
 def _parts_by_module(lab: Lab) -> dict[Path, set[str]]:

@@ -1,4 +1,6 @@
-"""A student who copies our solution into the skeleton, one function at a time.
+"""A student who copies our solution into the skeleton, one step at a time.
+
+Our solution has all steps. ``before/PART.toml`` has, for each step that extends functions, the edits that undo it.
 
 ``python -m tests.steps.student 1B`` prints the lines of each step. A helper function counts in the first step whose
 checks call it, and the part's declarations of fields and records count in the first step that writes in their file.
@@ -9,6 +11,7 @@ import os
 import shutil
 import sys
 import tempfile
+import tomllib
 from pathlib import Path
 from statistics import median
 from unittest import mock
@@ -55,8 +58,12 @@ def functions_in(scope, prefix):
 class Module:
     """One file of our solution, in which the part's code can be replaced."""
 
-    def __init__(self, file, code, solved):
+    def __init__(self, file, code, solved, edits=()):
         self.source = derive(file.read_text(), solved=solved)
+        for module, old, new in edits:
+            if module == file.stem:
+                assert self.source.count(old) == 1, old
+                self.source = self.source.replace(old, new)
         self.lines = self.source.splitlines()
         tree = ast.parse(self.source)
         own = [range(one.first + 1, one.last) for one in blocks(self.source) if one.part == code]
@@ -103,16 +110,24 @@ class Student:
             for shared in ("grading", "solutions"):
                 (project / shared).symlink_to(ROOT / shared)
         self.reference = solutions_folder(self.lab.name, ROOT) / "reference"
-        solved = [
+        self.solved = [
             one.code for one in self.lab.parts if self.lab.name_of(one) in with_prerequisites(name)
         ]
+        file = Path(__file__).parent / f"before/{name}.toml"
+        self.before = tomllib.loads(file.read_text()) if file.exists() else {}
+        self.written = set()
+        self.extend_through(len(self.part.steps))
+
+    def extend_through(self, number):
+        """Use the functions as they are after this step. The later steps' extensions are undone, the last first."""
+        later = reversed(self.part.steps[number:])
+        edits = [edit for step in later for edit in self.before.get(step.section, ())]
         self.modules = {
-            module: Module(self.reference / f"{module}.py", self.part.code, solved)
+            module: Module(self.reference / f"{module}.py", self.part.code, self.solved, edits)
             for module in self.part.modules
         }
         self.sizes = {name: one.sizes[name] for one in self.modules.values() for name in one.bodies}
         self.helpers = {name for one in self.modules.values() for name in one.helpers}
-        self.written = set()
 
     def save(self, mistakes=(), edits=()):
         """Write the files. ``mistakes`` has other bodies for some functions, and ``edits`` (module, old, new)."""
@@ -133,19 +148,26 @@ class Student:
 
     def check(self, last=None, **changes):
         """Save, and return the results of the steps up to the number ``last``."""
+        steps = self.part.steps
+        if last:
+            steps = [replace(one, replaced_by="") for one in steps[:last]]
+        return self._results(steps, changes)
+
+    def check_alone(self, number):
+        (result,) = self._results([replace(self.part.steps[number - 1], replaced_by="")], {})
+        return result
+
+    def _results(self, steps, changes):
         self.save(**changes)
-        steps = (
-            [replace(one, replaced_by="") for one in self.part.steps[:last]]
-            if last
-            else self.part.steps
-        )
         with mock.patch.dict(os.environ, DISTLAB_ROOT=str(self.project)):
             solution = load_solution(self.lab, self.part)
             return StepChecks(self.lab, replace(self.part, steps=steps), solution).results()
 
     def take_step(self, number):
         """Write the step's functions, and the helpers that its checks reach. Return the lines, and the results."""
+        self.extend_through(number - 1)
         before = self._size()
+        self.extend_through(number)
         self.written.update(self.part.steps[number - 1].writes)
         while helper := self._missing_helper((results := self.check(number))[-1]):
             self.written.add(helper)
@@ -162,7 +184,7 @@ class Student:
 
     def _size(self):
         begun = {name.partition(".")[0] for name in self.written}
-        return sum(map(self.sizes.get, self.written)) + sum(
+        return sum(self.sizes.get(name, 0) for name in self.written) + sum(
             self.modules[name].declarations for name in begun
         )
 

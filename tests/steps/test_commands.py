@@ -43,16 +43,19 @@ def test_the_worker_may_come_first_and_its_mistakes_are_reported(student):
     assert states(student.check(mistakes={"worker.Worker.on_start": "1 / 0"})) == ".....F"
 
 
-@pytest.mark.parametrize("cut", ["", "def cut(key, size, length): ...", "def cut(a, b): return []"])
-def test_a_design_without_our_function_skips_its_step(student, cut):
+@pytest.mark.parametrize(
+    ("cut", "state"),
+    [("", "s"), ("def cut(key, size, length): ...", "s"), ("def cut(a, b): return []", "F")],
+)
+def test_another_design_skips_a_step_but_a_wrong_result_fails_it(student, cut, state):
     student.write_steps(1, 2, 3)
     edits = [
         ("scheduling", "def cut(", f"{cut}\ndef own("),
         ("scheduling", "enumerate(cut(", "enumerate(own("),
     ]
-    assert states(student.check(edits=edits)) == "s++"
+    assert states(student.check(edits=edits)) == f"{state}++"
     student.written.remove("master.Master.on_ask")
-    assert states(student.check(edits=edits)) == ("F+" if "[]" in cut else "s+")
+    assert states(student.check(edits=edits)) == f"{state}+"
 
 
 def test_a_file_that_cannot_be_imported_has_no_steps(student):

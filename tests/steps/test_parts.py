@@ -6,7 +6,7 @@ from pathlib import Path
 import pytest
 
 from distlab.course.teaching.steps import hints_of_step, stubs_of
-from distlab.grade.problems import State
+from distlab.grade.problems import ACCEPTED, State
 from distlab.grader.reports.result import first_open
 from tests.steps.student import Student, lab_and_part, parts_with_steps
 
@@ -27,14 +27,34 @@ def test_every_stub_has_a_step_and_hints(tmp_path, name):
             assert hints_of_step(student.lab.name, student.part.code, step.section), step.title
 
 
+def extending_steps(part):
+    earlier = set()
+    for step in part.steps:
+        if earlier.intersection(step.writes):
+            yield step.section
+        earlier.update(step.writes)
+
+
 def test_each_step_passes_once_it_is_written_and_no_sooner(tmp_path, name):
     student = Student(tmp_path, name)
-    for number in range(1, len(student.part.steps) + 1):
-        before = student.check(number)[-1]
+    assert list(student.before) == list(extending_steps(student.part)), (
+        f"tests/steps/before/{name}.toml must undo each step that extends functions, in their order:\n"
+        'section = [["module", "text after the step", "text before the step"]]'
+    )
+    for number, step in enumerate(student.part.steps, 1):
         lines, results = student.take_step(number)
         assert {one.state for one in results} == {State.PASSED}, first_open(results)
-        assert (before.state is State.PASSED) == (lines == 0), before
-        assert lines <= MOST_LINES, before.title
+        assert lines <= MOST_LINES, step.title
+        if step.section in student.before:
+            student.extend_through(number - 1)
+            assert student.check_alone(number).state not in ACCEPTED, f"{step.title}: not extended"
+            student.extend_through(number)
+        if new := set(step.writes).difference(
+            *(s.writes for s in student.part.steps[: number - 1])
+        ):
+            student.written -= new
+            assert student.check_alone(number).state not in ACCEPTED, f"{step.title}: not written"
+            student.written |= new
     assert student.written == student.sizes.keys(), "no check needs these helpers"
 
 
@@ -64,7 +84,6 @@ def mistakes_of(name):
 
 
 def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
-    """For a step that extends functions, the mistake is the code as it was before that step."""
     student = Student(tmp_path, name)
     mistakes = mistakes_of(name)
     for number, step in enumerate(student.part.steps, 1):

@@ -11,7 +11,10 @@ import msgspec
 
 from distlab.cli.state_folder import own_folder, write
 from distlab.core.source import source_files
+from distlab.grade.loading.needs import needs_of
+from distlab.grade.loading.withholding import withholding
 from distlab.grade.project.layout import grading_folder, lab_names, root
+from distlab.grade.project.released import withheld_parts
 from distlab.grade.solution import load_definition
 from distlab.grader.processes.cache_files import file_digest
 from distlab.grader.reports.result import PartResult, Report
@@ -45,7 +48,26 @@ def _key(part: PartResult, promise: str) -> str:
 
 def _digest(part: PartResult) -> str:
     files = [root() / module for module in part.modules]
+    files += _in_place_of_ours(part)
     return " ".join(map(file_digest, [*files, *_helpers(files)]))
+
+
+def _in_place_of_ours(result: PartResult) -> list[Path]:
+    """Return the student's files of other parts that the grading runs, because the release withholds ours."""
+    folder = (root() / result.modules[0]).parent if result.modules else root()
+    if not withheld_parts(root()) or folder.name not in lab_names():
+        return []
+    lab = load_definition(folder.name)
+    held = withholding(lab)
+    return [
+        folder / f"{module}.py"
+        for part in lab.parts
+        if part.title == result.title  # an assignment's results have other codes
+        for code in needs_of(root(), lab, part).parts
+        if code in held.withheld
+        for module in lab.part(code).modules
+        if module not in part.modules
+    ]
 
 
 def _helpers(files: Sequence[Path]) -> list[Path]:

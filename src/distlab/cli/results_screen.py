@@ -11,7 +11,7 @@ from distlab.cli.terminal.screen import Screen, View
 from distlab.cli.views.failure import FailureScreen
 from distlab.cli.views.lab_page import LabPage, PartPage
 from distlab.cli.views.overview import FailsTogether, Substitutes
-from distlab.course.pages.states import BROKEN, failures_to_show, is_begun, is_done, with_state
+from distlab.course.pages.states import BROKEN, failures_to_show, is_begun, with_state
 from distlab.grade.rules import own_invariants
 from distlab.grader.engine.together import failures_together
 from distlab.grader.processes.explanations import Explanations, with_break
@@ -31,14 +31,16 @@ def failures_of(report: Report) -> list[Failure]:
     """Return the failures in the order in which a student should fix them."""
     found = _broken(report) or _broken(failures_together(report))
     # A broken invariant of the student's own is the first wrong step, rather than its symptom.
-    return sorted(found, key=lambda one: not _is_own_invariant(one.promise)) or _untested(report)
+    found.sort(key=lambda one: not _is_own_invariant(one.promise))
+    return found or _untested(report) or _broken(report, with_full_points=True)
 
 
-def _broken(report: Report) -> list[Failure]:
+def _broken(report: Report, *, with_full_points: bool = False) -> list[Failure]:
     return [
         Failure(report, lab, part, promise)
         for lab in report.labs
         for part in lab.parts
+        if with_full_points == (bool(part.promises) and part.is_passed)
         for promise in failures_to_show(part)
     ]
 
@@ -92,7 +94,7 @@ def _summary(report: Report, failure: Failure | None, is_whole: bool, is_brief: 
         if not views:
             views += (PartPage(*each) for each in parts if each[1].code == failure.part.code)
         return [*views, FailsTogether(failure.lab, failure.part)]
-    unfinished = [(lab, part) for lab, part in parts if not (is_done(part) or part.fault)]
+    unfinished = [(lab, part) for lab, part in parts if not (part.is_settled or part.fault)]
     # The parts with steps are those of the core path, so they precede the electives.
     unfinished.sort(key=lambda each: (not is_begun(each[1]), not each[1].steps))
     focus = [(failure.lab, failure.part)] if failure else parts if len(parts) == 1 else unfinished

@@ -15,7 +15,8 @@ from distlab.grader.reports.result import State, StepResult, first_open
 
 
 def open_step(lab: Lab, part: Part) -> StepResult | None:
-    if not part.steps or has_passed(lab, part):
+    stored = current_result(lab, part)
+    if not part.steps or (has_passed(lab, part) and not (stored and stored.current_step)):
         return None
     steps = _current_steps(lab, part)
     # A student who works in another order needs help with the step that has failed.

@@ -49,6 +49,7 @@ from distlab.grader.failures import counterexample
 from distlab.grader.failures.counterexample import Counterexample
 from distlab.grader.failures.explain import Explainer
 from distlab.grader.lints.lint import lint
+from distlab.grader.processes.step_runner import with_step_results
 from distlab.grader.reports.result import PartResult
 from distlab.trace.files import read
 from distlab.trace.story import Story, story_of
@@ -109,10 +110,10 @@ def grade(lab_name: str, part_code: str, files: Files, progress: Progress) -> Gr
     solution = load_solution(lab, part)
     grading = Grading(lab, part, solution, seed=SEED, prefers_runs=True, progress=progress)
     result, folded = grading.grade(), ""
-    if part.steps and not result.is_passed:
+    if part.steps:
         explainer = Explainer(lab, part, solution, SEED, "reference", lambda: None)
         steps = StepChecks(lab, part, solution).results(explainer, defers=False)
-        checked = msgspec.structs.replace(result, steps=steps)
+        checked = with_step_results(result, steps)
         if (result := with_untouched_step(lab.name, checked)) != checked:
             summary = "<summary>If you have done this step already: why its check fails</summary>"
             folded = f"<details>{summary}{explained(checked)}</details>\n"

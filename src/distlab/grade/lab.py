@@ -220,11 +220,15 @@ class Step(Struct, frozen=True):
     writes: Sequence[str] = ()
     """The skeleton's functions to write or to extend, such as ``worker.Worker.on_start``."""
     checks: Sequence[UnitTest | Schedule | str] = ()
-    """A string names one of the part's unit tests or schedules. A schedule must keep all of the part's promises."""
+    """A string names one of the part's unit tests or schedules. A schedule must keep the part's promises."""
     replaced_by: str = ""
     """If the checks call functions that another design may lack: the section of a later step that makes them moot."""
     calls: Sequence[str] = ()
     """The functions of other parts that the step needs. The student must write them if a release withholds ours."""
+    needs: Sequence[Situation] = ()
+    """What must occur in one of the step's schedules. A program that avoids it has not done the step."""
+    not_yet: Sequence[str] = ()
+    """The codes of the promises that the step's schedules need not keep, because later steps earn them."""
 
 
 class Exhaustive(Struct, frozen=True, kw_only=True):

@@ -2,12 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from enum import StrEnum
 
 from msgspec import Struct
 
 NO_ANSWER = "this release has no recorded answer"
 """The start of the reason why a unit test could not be checked in a release without solutions."""
+
+OTHER_DESIGN = "your design has another"
+"""The start of the reason why a step's check does not apply to the student's design."""
 
 STEPS_TOLD = 8
 """The maximum number of steps of a unit test that a report shows."""
@@ -30,10 +34,15 @@ class State(StrEnum):
     NOT_STARTED = "not started"
     SKIPPED = "skipped"
     """The promise stands for the student's own invariants, which the sandbox cannot check."""
+    NOT_GRADED = "not graded yet"
+    """The tests need a later part, which the student has not written and the release withholds."""
 
 
 ACCEPTED = (State.PASSED, State.SKIPPED)
 """The states that do not count against a program."""
+
+SETTLED = (*ACCEPTED, State.NOT_GRADED)
+"""The states that leave the student nothing to do in this part."""
 
 WHY_SKIPPED = (
     "your own invariants are not checked in the sandbox, or for a script; this costs no points"
@@ -41,6 +50,10 @@ WHY_SKIPPED = (
 
 UNKNOWN_CAUSE = "unknown cause"
 """The kind of a :class:`Problem` that is either the program's or the grader's fault."""
+
+
+def why_not_graded(parts: Sequence[str]) -> str:
+    return f"{State.NOT_GRADED}: the tests need your code for {', '.join(parts)}, which comes later"
 
 
 class Frame(Struct, frozen=True):

@@ -43,6 +43,7 @@ from distlab.core.errors import plain
 from distlab.core.solo import Solo
 from distlab.grade.lab import UnitTest
 from distlab.grade.limits.cpu_limit import next_input as next_input
+from distlab.grade.problems import OTHER_DESIGN
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.runs.recorded import NotRecorded
 from distlab.grade.runs.sandbox_errors import IsolationBroken
@@ -118,7 +119,7 @@ def skeleton_function(solution: Solution, name: str, arguments: int) -> Any:
     try:
         inspect.signature(found).bind(*range(arguments))
     except (TypeError, ValueError):
-        raise _OtherDesign(f"your design has another {name}, or none") from None
+        raise _OtherDesign(f"{OTHER_DESIGN} {name}, or none") from None
     return found
 
 

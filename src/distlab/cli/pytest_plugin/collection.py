@@ -19,7 +19,7 @@ from distlab.cli.views.overview import FailsTogether
 from distlab.course.assignments.loading import load_lab
 from distlab.course.pages.states import BROKEN, is_done
 from distlab.grade.lab import Lab, Part, Promise
-from distlab.grade.problems import WHY_SKIPPED
+from distlab.grade.problems import WHY_SKIPPED, why_not_graded
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.processes.runner import runs_together
 from distlab.grader.pytest_tests.plugin import NOT_STARTED
@@ -141,6 +141,8 @@ class PromiseTest(GraderTest):
         self.user_properties += [("title", promise.title), ("state", promise.state.value)]
         if promise.state is State.SKIPPED:
             self._skip(WHY_SKIPPED)
+        if promise.state is State.NOT_GRADED:
+            self._skip(why_not_graded(promise.unseen))
         if promise.state not in (State.PASSED, State.NOT_STARTED):
             self._fail(report, result, promise)
         self.config.stash[Debugger.KEY].run_to_breakpoint(self.lab, self.part, self.promise)

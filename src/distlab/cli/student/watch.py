@@ -19,6 +19,7 @@ import click
 from msgspec.structs import replace
 
 from distlab import __version__
+from distlab.cli.earlier_parts import grade_outdated_parts
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.progress import forget_mended, note_open_steps, remember, stub_behind
 from distlab.cli.results_screen import Failure as Failure
@@ -193,6 +194,8 @@ class _Watch:
             "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
         )
         self._finished(report, runs, began)
+        if self.is_whole and not request.promise:
+            grade_outdated_parts(self.screen, request, report, self.children)
 
     def _finished(self, report: Report, runs: str, began: float) -> None:
         forget_mended(report)

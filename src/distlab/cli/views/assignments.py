@@ -17,7 +17,7 @@ from distlab.course.assignments.deadlines import (
     describe_time_left,
 )
 from distlab.course.assignments.model import Assignment, Course
-from distlab.course.pages.states import broken, is_done, status
+from distlab.course.pages.states import broken, is_done, points_of, status
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import TUTORIAL, is_displaced
 from distlab.grader.reports.result import LabResult, Report, failing_together
@@ -173,7 +173,7 @@ class Standing:
             results = results_of(assignment, self.report)
             if not results.parts:
                 continue
-            text = f"{assignment.id}: {results.earned}/{results.points} points"
+            text = f"{assignment.id}: {points_of(results)}"
             if len(results.parts) < len(assignment.parts):
                 text += f" in {', '.join(part.code for part in results.parts)}"
                 text += (

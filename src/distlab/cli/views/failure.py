@@ -20,7 +20,7 @@ from distlab.cli.views.failed_test import failed_test
 from distlab.cli.views.lab_page import first_step, standing, steps_command
 from distlab.cli.views.source_lines import quoted as quoted
 from distlab.cli.views.values import from_the_difference
-from distlab.grade.problems import WHY_SKIPPED
+from distlab.grade.problems import WHY_SKIPPED, why_not_graded
 from distlab.grader.protocols import PROTOCOL
 from distlab.grader.reports.diagnosis import Place, places_of
 from distlab.grader.reports.result import (
@@ -111,6 +111,9 @@ class FailureScreen:
             case State.SKIPPED:
                 reason = wrapped(f"{WHY_SKIPPED.capitalize()}.", width)
                 return [*self._heading("SKIPPED", width, "dim"), Text(), *map(styled, reason)]
+            case State.NOT_GRADED:
+                reason = wrapped(f"This promise is {why_not_graded(self.promise.unseen)}.", width)
+                return [*self._heading("LATER", width, "dim"), Text(), *map(styled, reason)]
             case State.UNKNOWN:
                 return self._unknown(width)
             case _:

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from itertools import groupby
+
 from rich.text import Text
 
 from distlab.cli.terminal.screen import clipped, joined, plural, seconds, styled, wrapped
@@ -13,6 +15,7 @@ from distlab.course.pages.states import (
     broken,
     how_looked,
     is_done,
+    points_of,
     short_name,
     steps_done,
     why_unknown,
@@ -54,7 +57,7 @@ class LabPage:
 
     def render(self, width: int) -> list[Text]:
         lab = self.lab
-        points = f"{lab.earned}/{lab.points} points" + ", not done" * bool(failing_together(lab))
+        points = points_of(lab) + ", not done" * bool(failing_together(lab))
         lines = [_heading(f"{short_name(lab)} - {lab.title}", points, width)]
         if self.is_whole:
             for part in lab.parts:
@@ -78,10 +81,10 @@ class PartPage:
         part = self.part
         if part.shows_only_steps and not part.step_failures:
             word, style = "begun", ""
+        elif part.is_settled and not broken(part.together or part):
+            word, style = WORDS[State.PASSED]
         elif failures := broken(part) or part.step_failures or broken(part.together or part):
             word, style = WORDS[failures[0].state]
-        elif is_done(part):
-            word, style = WORDS[State.PASSED]
         else:
             word, style = ("begun", "") if part.unstarted else WORDS[State.UNKNOWN]
         numbers = standing(part)
@@ -89,6 +92,9 @@ class PartPage:
         title = cut(f"{self.lab.name_of(part)} {part.title}", across)
         line = joined((f"  {word:<{STATE}}", style), f"{title:<{across}} ", (numbers, "dim"))
         warnings = self._warnings(width) if is_done(part) else []
+        if is_done(part) and (step := part.current_step):
+            text = f"step {step.number} does not pass, which costs no points: {step.title}"
+            warnings += _row("warning", "odd", text, width)
         return [line, *self._fault(width), *self._refused(width), *warnings]
 
     def render(self, width: int) -> list[Text]:
@@ -120,6 +126,9 @@ class PartPage:
             if len(names) > width - 2 - STATE:
                 names = ", ".join(promise.code for promise in promises)
             lines += _row(*WORDS[state], names, width)
+        for why, later in groupby(with_state(part, State.NOT_GRADED), why_unknown):
+            codes = ", ".join(promise.code for promise in later)
+            lines += _row(*WORDS[State.NOT_GRADED], f"{codes}: {why}", width)
         return lines if broken(part) else [*lines, *self._troubles(width)]
 
     def _each_promise(self, width: int) -> list[Text]:
@@ -211,7 +220,7 @@ class PartPage:
 
 def standing(part: PartResult) -> str:
     """Return the part's points, or its steps while it is so incomplete that the points say little."""
-    points = f"{part.earned}/{part.points} points"
+    points = points_of(part)
     if not part.shows_only_steps:
         return points
     return f"{steps_done(part)} pass" + f", {points}" * bool(part.earned)
@@ -250,7 +259,7 @@ def promise_lines(promise: PromiseResult, width: int) -> list[Text]:
     evidence = how_looked(promise)
     left = 2 + STATE + POINTS + CODE
     texts = wrapped(promise.title, width - left - EVIDENCE - 1)
-    points = f"{promise.earned}/{promise.points}"
+    points = f"{'-' if promise.state is State.NOT_GRADED else promise.earned}/{promise.points}"
     space = width - left - EVIDENCE
     lines = [
         joined(
@@ -263,7 +272,7 @@ def promise_lines(promise: PromiseResult, width: int) -> list[Text]:
         )
     ]
     lines += [styled(" " * left + more) for more in texts[1:]]
-    if promise.state is State.UNKNOWN:
+    if promise.state in (State.UNKNOWN, State.NOT_GRADED):
         lines += [styled(line, "odd") for line in wrapped(why_unknown(promise), width, " " * left)]
     return lines
 

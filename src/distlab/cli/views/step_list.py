@@ -13,7 +13,7 @@ from distlab.cli.views.commands import command_lines
 from distlab.course.pages.states import WORDS
 from distlab.course.publish.lab_readme import named_functions
 from distlab.grade.lab import Lab, Part
-from distlab.grade.problems import ACCEPTED
+from distlab.grade.problems import ACCEPTED, why_not_graded
 from distlab.grade.project.placeholders import part_in
 from distlab.grade.solution import load_definition
 from distlab.grader.reports.result import Break, LabResult, PartResult, State, StepResult
@@ -33,25 +33,40 @@ class StepList:
 
     def render(self, width: int) -> list[Text]:
         current, steps = self.part.current_step, self.part.steps or ()
-        if current is None:
-            text = "All steps pass. The promises are tested in many more runs."
-            return [styled(line, "good") for line in wrapped(text, width, "  ")]
+        has_all_points = bool(self.part.promises) and self.part.is_passed
         failed = [step for step in steps if step.has_failed]
         passed = [step for step in steps if step.state in ACCEPTED]
-        if failed:
+        waiting = [step for step in steps if step.state is State.NOT_GRADED]
+        if current is None and not waiting:
+            text = "All steps pass. The promises are tested in many more runs."
+            return [styled(line, "good") for line in wrapped(text, width, "  ")]
+        if current is None or has_all_points:
+            passed = []
+        elif failed:
             passed = [step for step in passed if step.number < failed[0].number][-1:]
-        shown = {step.number for step in (current, *failed, *passed[-_MOST_PASSED:])}
+        if current is not None:
+            waiting = [step for step in waiting if step.number < current.number and not failed]
+        shown = {step.number for step in (*failed, *[*passed, *waiting][-_MOST_PASSED:])}
         lines = []
+        if current is not None and has_all_points:
+            text = f"The part has full points, but step {current.number} does not pass."
+            lines += (styled(line, "odd") for line in wrapped(text, width, "  "))
         for step in steps:
             is_open = step is current or step.has_failed
-            if step.number in shown or self.is_whole:
+            if is_open or step.number in shown or self.is_whole:
                 lines += row(step, width, is_open)
             for text in advice(self.lab.name, self.part.code, step, failed) if is_open else ():
                 lines += map(styled, wrapped(text, width, f"{_INDENT}  ", _INDENT))
+            if waiting and step is waiting[-1]:
+                later = sorted({name for each in waiting for name in each.unseen or ()})
+                text = f"Follow the handout, but this is {why_not_graded(later)}."
+                lines += (styled(line, "dim") for line in wrapped(text, width, _INDENT, _INDENT))
+        if current is None:
+            return lines
         if not failed:  # otherwise its report ends with these
             which = f"LAB={self.lab.argument} PART={self.part.code.lower()}"
             commands = [("hint", f"make hint {which}"), ("read", f"docs/{current.page}")]
-            if not (current.unwritten or current.failure):
+            if not (current.unwritten or current.failure or current.unseen):
                 text = "If you have done that already, see why its check fails."
                 lines += map(styled, wrapped(text, width, _INDENT, _INDENT))
                 commands.append(("why", f"make grade {which} DETAILS=1"))
@@ -81,8 +96,10 @@ def advice(
     part = lab.part(code)
     if not step.has_failed:
         yield from _task(lab, part, step)
+    if step.unseen and not step.unwritten:
+        yield f"This must happen in the step's runs, but never did: {'; '.join(step.unseen)}."
     replacement = part.steps[step.number - 1].replaced_by
-    if replacement and step.state is not State.STUCK:
+    if replacement and step.state in (State.NOT_STARTED, State.CRASHED):
         number = [one.section for one in part.steps].index(replacement) + 1
         if all(other.number != number for other in failed):
             yield f"If your design differs, go on: step {number} replaces this check."

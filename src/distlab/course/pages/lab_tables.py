@@ -75,7 +75,7 @@ def promises_of(part: PartResult, pictures: Container[str] = ()) -> str:
     explained: dict[Break, str] = {}
     for promise in part.promises:
         more, broken = "", promise.broken
-        if promise.state is State.UNKNOWN:
+        if promise.state in (State.UNKNOWN, State.NOT_GRADED):
             more = f'<br><span class="odd">{escape(why_unknown(promise))}</span>'
         elif broken is not None and promise.state is not State.NOT_STARTED:
             first = explained.setdefault(broken, promise.code)

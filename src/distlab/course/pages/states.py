@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from distlab.course.messages import plural
 from distlab.course.publish.first_task import own_progress
-from distlab.grade.problems import ACCEPTED
+from distlab.grade.problems import ACCEPTED, why_not_graded
 from distlab.grader.reports.result import (
     NO_ANSWER,
     LabResult,
@@ -25,6 +25,7 @@ WORDS = {
     State.UNKNOWN: ("unknown", "odd"),
     State.NOT_STARTED: ("to do", "dim"),
     State.SKIPPED: ("skipped", "dim"),
+    State.NOT_GRADED: ("later", "dim"),
 }
 """The label and style of each state. *Not started* is not a failure, so it is not red."""
 
@@ -103,12 +104,22 @@ def how_looked(promise: PromiseResult) -> str:
         return known.get(promise.broken.source, promise.broken.found or state)
     if promise.state is State.UNKNOWN:
         return "not tested"
-    if promise.state is State.NOT_STARTED:
-        return "not started"
+    if promise.state in (State.NOT_STARTED, State.NOT_GRADED):
+        return promise.state.value
     return plural(promise.runs, "run")
 
 
+def points_of(graded: LabResult | PartResult) -> str:
+    """Return the points, such as ``18/18 points, 12 not graded yet``. Those of later weeks are not lost."""
+    later = sum(promise.points for promise in with_state(graded, State.NOT_GRADED))
+    points = f"{graded.earned}/{graded.points - later} points"
+    return f"{points}, {later} {State.NOT_GRADED}" if later else points
+
+
 def why_unknown(promise: PromiseResult) -> str:
+    """Return why an unknown promise, or one that is not graded yet, has no verdict."""
+    if promise.state is State.NOT_GRADED:
+        return why_not_graded(promise.unseen)
     if unanswered := [text for text in promise.unseen if NO_ANSWER in text]:
         return f"not checked: {unanswered[0]}"
     if promise.unseen:
@@ -136,11 +147,15 @@ def status(lab: LabResult, is_apart: bool = False) -> tuple[str, str]:
     if bad := [p for part in lab.parts if part not in in_steps for p in broken(part)]:
         said.append(f"{plural(len(bad), 'promise')} broken")
         style = "bad"
+    if steps := [part for part in lab.parts if part.is_passed and part.step_failures]:
+        said.append(f"a step of {named_parts(steps)} fails")
     if apart := failing_together(lab):
         said.append(f"not done: your parts fail together, in the tests of {named_parts(apart)}")
         style = "bad"
     if unsure := with_state(lab, State.UNKNOWN):
         said.append(f"{len(unsure)} unknown")
+    if later := with_state(lab, State.NOT_GRADED):
+        said.append(f"{plural(len(later), 'promise')} {State.NOT_GRADED}")
     if todo:
         said.append(
             f"part{'s' * (len(todo) > 1)} {', '.join(part.code for part in todo)} not started"

@@ -11,7 +11,7 @@ from distlab.grade.lab import Lab, Part
 
 
 class Needs(Struct, frozen=True, omit_defaults=True):
-    """An entry of ``grading/LAB/needs.json``. Every field lists codes of parts of the same lab."""
+    """An entry of ``grading/LAB/needs.json``. Parts are named by their codes in the same lab."""
 
     parts: tuple[str, ...] = ()
     """The parts whose code runs."""
@@ -21,6 +21,8 @@ class Needs(Struct, frozen=True, omit_defaults=True):
     """Those of ``parts`` that have a function which must be written in a module of another part."""
     helpers: tuple[str, ...] = ()
     """Only in files of earlier releases: those of ``parts`` whose helpers the reference calls from another part."""
+    waits: dict[str, tuple[str, ...]] = {}
+    """For a later part: the promises (by code) and steps (by section) that cannot pass with its stubs or fakes."""
 
     @property
     def required(self) -> tuple[str, ...]:

@@ -1,12 +1,14 @@
 """Decides which code runs in place of the solutions that a release withholds (:mod:`.released`).
 
 A module of another part normally comes from the reference. If that part is withheld, the student's own module is
-used. While the student has not written a later part, its fake is used if it has one (:mod:`.needs`).
+used. While the student has not written a later part, its fake is used if it has one, and whatever a fake cannot
+check is *not graded yet* (:mod:`.needs`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Iterable
+from itertools import takewhile
 from pathlib import Path
 
 from distlab.core.errors import DistlabError
@@ -94,14 +96,30 @@ class Withholding:
     def fakes(self, part: Part, *, is_own: bool) -> dict[str, Path]:
         """Return the fakes that replace other parts' modules when ``part`` is graded, by module name.
 
-        A part's fakes were measured together, so all of them are used as long as one of their parts is withheld.
-        With ``is_own``, a part that the student has written does not count.
+        The ``faked`` parts were measured together, so all their fakes are used as long as one of them is withheld.
+        With ``is_own``, a part that the student has written does not count, and a required part has its fake too.
         """
-        codes = needs_of(self._project, self._lab, part).faked if self.withheld else ()
-        faked = [self._lab.part(code) for code in codes]
-        if all(p.code not in self.withheld or (is_own and self._is_written(p)) for p in faked):
+        if not self.withheld:
             return {}
-        return self.fakes_of(faked)
+        faked = [self._lab.part(code) for code in needs_of(self._project, self._lab, part).faked]
+        if all(p.code not in self.withheld or (is_own and self.is_written(p)) for p in faked):
+            faked = []
+        return self.fakes_of([*(self.awaited(part) if is_own else ()), *faked])
+
+    def awaited(self, part: Part) -> list[Part]:
+        """Return the later parts that the grading of ``part`` runs, and for which nobody's code is there."""
+        codes = needs_of(self._project, self._lab, part).parts if self.withheld else ()
+        later = takewhile(lambda each: each.code != part.code, reversed(self._lab.parts))
+        needed = [each for each in later if each.code in codes and each.code in self.withheld]
+        return [each for each in reversed(needed) if not self.is_written(each)]
+
+    def waiting(self, part: Part) -> dict[str, tuple[str, ...]]:
+        """Return the :meth:`awaited` parts' names for each promise and step that cannot be graded without them."""
+        found: dict[str, tuple[str, ...]] = {}
+        for later in self.awaited(part):
+            for name in needs_of(self._project, self._lab, part).waits.get(later.code, ()):
+                found[name] = (*found.get(name, ()), self._lab.name_of(later))
+        return found
 
     def fakes_of(self, parts: Iterable[Part]) -> dict[str, Path]:
         files = (fake_of(self._project, self._lab, m) for each in parts for m in each.modules)
@@ -114,9 +132,9 @@ class Withholding:
 
     def to_write_first(self, part: Part) -> list[Part]:
         """Return the :meth:`required` parts that the student has not written."""
-        return [other for other in self.required(part) if not self._is_written(other)]
+        return [other for other in self.required(part) if not self.is_written(other)]
 
-    def _is_written(self, part: Part) -> bool:
+    def is_written(self, part: Part) -> bool:
         """Return whether the student's files of this part exist, and have none of its placeholders."""
         files = (self._project / "labs" / self._lab.name / f"{m}.py" for m in part.modules)
         stubs = [parts_with_stubs(file) for file in files if file.is_file()]

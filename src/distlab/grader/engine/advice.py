@@ -31,7 +31,7 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
         )
         result = replace(result, warnings=(*result.warnings, warning))
     missing = held.to_write_first(part)
-    if not missing or result.is_passed:
+    if not missing or result.is_settled:
         return result
     is_earlier = lab.parts.index(missing[0]) < lab.parts.index(part)
     advice = (

@@ -2,23 +2,27 @@
 
 A step's checks decide whether it passes. Its functions only decide how a step that does not pass is shown: unwritten
 code must not look wrong to a student who works in another order, and one bug must not fail ten steps.
+
+A step passes only if its situations arose, because code that never compacts its log has no trouble with snapshots.
 """
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from contextlib import closing, suppress
 from pathlib import Path
 
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part, Promise, Schedule, Step, UnitTest
-from distlab.grade.problems import ACCEPTED
+from distlab.grade.problems import NO_ANSWER, OTHER_DESIGN, SETTLED
 from distlab.grade.project.placeholders import placeholders
+from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import Solution
 from distlab.grader.engine.direct_tests import import_problem, relative_source, run_unit_tests
 from distlab.grader.engine.findings import Findings
 from distlab.grader.engine.judging import Judging
+from distlab.grader.engine.waiting import Waiting
 from distlab.grader.failures.explain import Explainer, Found
 from distlab.grader.reports.result import STEP_CODE, Frame, PromiseResult, State, StepResult
 from distlab.grader.reports.sources import Source, label
@@ -48,6 +52,7 @@ class StepChecks:
         self._solution = solution
         self._progress = progress
         self._promises = with_step_promises(part).promises
+        self._waiting = Waiting(lab, part, solution, part.promises)
 
     def results(
         self, explainer: Explainer | None = None, defers: bool = True
@@ -63,14 +68,20 @@ class StepChecks:
         for number, step in enumerate(self._part.steps, 1):
             new = set(step.writes) - earlier
             earlier |= new
-            is_current = all(one.state in ACCEPTED for one in results)
+            is_current = all(one.state in SETTLED for one in results)
             is_begun = not new or not new <= stubs.keys()
             unwritten = tuple(stubs[name] for name in (*step.writes, *step.calls) if name in stubs)
             result = StepResult(
                 number, step.title, _state(step, failures), self._part.page_of(step), unwritten
             )
             failure = failures.get(step.section)
-            if failure and result.state not in ACCEPTED:
+            later = self._waiting.names.get(step.section, ())
+            later = later or (self._waiting.reached_in(failure[0]) if failure else ())
+            if later and result.state not in SETTLED and stubs.keys().isdisjoint(step.writes):
+                result = replace(result, state=State.NOT_GRADED, unwritten=(), unseen=later)
+            elif failure and failure[0].state is State.UNKNOWN:
+                result = replace(result, unseen=failure[0].unseen)
+            elif failure and result.state not in SETTLED:
                 result = replace(result, costs_points=not failure[0].is_step)
                 if is_begun and (is_current or (new and not has_failed)):
                     shown = replace(_explained(failure, explainer, defers), page=result.page)
@@ -84,30 +95,49 @@ class StepChecks:
     def first_failure(self, step: Step) -> _Failure | None:
         """Run the step's checks until one fails. An inconclusive check counts only if no other fails."""
         inconclusive = None
+        unseen = list(step.needs)
+
+        def observe(performance: Performance) -> None:
+            unseen[:] = [
+                one for one in unseen if not (performance.run and one.seen(performance.run))
+            ]
+
         for check in step.checks:
             assert not isinstance(check, str)
-            failure = self.failure_of(check)
+            failure = self.failure_of(check, step.not_yet, observe)
             if failure and failure[0].state is not State.UNKNOWN:
                 return failure
             inconclusive = inconclusive or failure
+        if unseen:
+            names = tuple(situation.name for situation in unseen)
+            return PromiseResult(STEP_CODE, step.title, 0, State.UNKNOWN, unseen=names), None
         return inconclusive
 
-    def failure_of(self, check: UnitTest | Schedule) -> _Failure | None:
+    def failure_of(
+        self,
+        check: UnitTest | Schedule,
+        not_yet: Collection[str] = (),
+        observe: Callable[[Performance], None] | None = None,
+    ) -> _Failure | None:
         self._progress()
-        return self._test(check) if isinstance(check, UnitTest) else self._simulate(check)
+        if isinstance(check, UnitTest):
+            return self._test(check)
+        return self._simulate(check, not_yet, observe)
 
     def _run(self) -> dict[str, _Failure | None]:
         """Return the failures by section. Steps that would only take long to fail again are left out."""
         failures: dict[str, _Failure | None] = {}
         runs_fail = False
         for step in self._part.steps:
-            if runs_fail and all(isinstance(check, Schedule) for check in step.checks):
+            is_slow = runs_fail and all(isinstance(check, Schedule) for check in step.checks)
+            if is_slow or step.section in self._waiting.names:
                 continue
             failure = failures[step.section] = self.first_failure(step)
             if failure and failure[0].broken:
                 if failure[0].state is State.STUCK:
                     break
-                runs_fail |= failure[0].broken.source is Source.SCHEDULE
+                is_later = self._waiting.reached_in(failure[0])
+                runs_fail |= failure[0].broken.source is Source.SCHEDULE and not is_later
         return failures
 
     def _test(self, test: UnitTest) -> _Failure | None:
@@ -118,11 +148,19 @@ class StepChecks:
         result = findings.result(promise, None, "")
         return None if result.state is State.PASSED else (result, findings.broken.get(promise.code))
 
-    def _simulate(self, schedule: Schedule) -> _Failure | None:
-        findings = Findings(self._part, [one for one in self._part.promises if one.judge])
+    def _simulate(
+        self,
+        schedule: Schedule,
+        not_yet: Collection[str],
+        observe: Callable[[Performance], None] | None,
+    ) -> _Failure | None:
+        promises = [one for one in self._waiting.graded if one.judge and one.code not in not_yet]
+        # A crash needs a promise under which it is reported.
+        findings = Findings(self._part, promises or [Promise(STEP_CODE, schedule.about, 0)])
         judging = Judging(self._subject, findings, seed=1, guard_runs=0, explains=False)
         name = label(Source.SCHEDULE, schedule.name)
-        judging.test(Trial(Source.SCHEDULE, name, schedule.scenario), self._progress)
+        trial = Trial(Source.SCHEDULE, name, schedule.scenario, observe=observe)
+        judging.test(trial, self._progress)
         if crash := judging.crashes.first():
             findings.lose_all(crash.problem, crash.found, crash.scenario)
         for promise in findings.promises:
@@ -152,8 +190,17 @@ def _state(step: Step, failures: dict[str, _Failure | None]) -> State:
     failure = failures[step.section]
     if failure is None:
         return State.PASSED
+    result = failure[0]
+    if result.state is State.UNKNOWN:
+        return State.SKIPPED if any(map(_is_excused, result.unseen)) else State.NOT_STARTED
+    # Another design may leave a stub, or crash on the skeleton's data. A wrong result is wrong in every design.
     is_replaced = step.replaced_by in failures and failures[step.replaced_by] is None
-    return State.SKIPPED if is_replaced or failure[0].state is State.UNKNOWN else State.NOT_STARTED
+    is_other_design = result.state in (State.NOT_STARTED, State.CRASHED)
+    return State.SKIPPED if is_replaced and is_other_design else State.NOT_STARTED
+
+
+def _is_excused(reason: str) -> bool:
+    return OTHER_DESIGN in reason or NO_ANSWER in reason
 
 
 def _explained(failure: _Failure, explainer: Explainer | None, defers: bool) -> PromiseResult:

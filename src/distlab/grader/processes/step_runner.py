@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+
 from msgspec.structs import replace
 
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Lab, Part
+from distlab.grade.problems import ACCEPTED
 from distlab.grader.processes.children import Children
 from distlab.grader.processes.inputs import Inputs
 from distlab.grader.processes.request import CheckSteps, GradePart, StepsChecked
@@ -15,9 +18,8 @@ from distlab.grader.reports.result import PartResult, SoFar, StepResult
 def shows_steps(part: Part, ask: GradePart, result: PartResult) -> bool:
     """Steps are for a student who grades a whole part in the terminal, which defers the explanations."""
     is_whole = not ask.only and not ask.schedule
-    is_unfinished = not result.is_passed if part.steps else bool(result.unstarted)
     return (
-        is_unfinished
+        bool(part.steps or result.unstarted)
         and ask.defers
         and is_whole
         and (ask.solution, ask.isolation) == ("own", "plain")
@@ -41,7 +43,14 @@ def with_steps(
         return result, None
     if answer.so_far:
         return replace(result, so_far=answer.so_far), answer.inputs
-    return replace(result, steps=tuple(_shared(one, result) for one in answer.steps)), answer.inputs
+    return with_step_results(result, [_shared(one, result) for one in answer.steps]), answer.inputs
+
+
+def with_step_results(result: PartResult, steps: Sequence[StepResult]) -> PartResult:
+    """A finished part keeps its steps only if one of them does not pass."""
+    if result.promises and result.is_passed and all(step.state in ACCEPTED for step in steps):
+        return result
+    return replace(result, steps=tuple(steps))
 
 
 def only_steps(children: Children, lab: Lab, part: Part, prior: str) -> PartResult:

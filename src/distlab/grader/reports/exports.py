@@ -17,7 +17,7 @@ from xml.etree import ElementTree
 
 import msgspec
 
-from distlab.grade.problems import ACCEPTED, WHY_SKIPPED
+from distlab.grade.problems import ACCEPTED, WHY_SKIPPED, why_not_graded
 from distlab.grade.project.commands import adapt_commands
 from distlab.grader.reports.charts import chart_as_text
 from distlab.grader.reports.diagnosis import places_of
@@ -152,7 +152,7 @@ def _suite(top: ElementTree.Element, lab: LabResult, part: PartResult) -> None:
             "failure"
             if promise.state in _FAILED
             else "skipped"
-            if promise.state in (State.UNKNOWN, State.SKIPPED)
+            if promise.state in (State.UNKNOWN, State.SKIPPED, State.NOT_GRADED)
             else "error"
         )
         count[{"failure": "failures", "error": "errors", "skipped": "skipped"}[tag]] += 1
@@ -211,6 +211,8 @@ def in_words(promise: PromiseResult) -> str:
         return f"unknown: not broken in {promise.runs} runs, but not tested either: {never}"
     if promise.state is State.SKIPPED:
         return f"skipped: {WHY_SKIPPED}"
+    if promise.state is State.NOT_GRADED:
+        return why_not_graded(promise.unseen)
     if broken is None:
         return promise.state.value
     lines = [f"{promise.state.value}: {broken.reason}"]

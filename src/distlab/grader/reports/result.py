@@ -13,7 +13,7 @@ from msgspec import UNSET, Struct, UnsetType
 from msgspec.structs import replace
 
 from distlab.core.plot import Plot
-from distlab.grade.problems import ACCEPTED, UNKNOWN_CAUSE
+from distlab.grade.problems import ACCEPTED, SETTLED, UNKNOWN_CAUSE
 from distlab.grade.problems import NO_ANSWER as NO_ANSWER
 from distlab.grade.problems import STEPS_TOLD as STEPS_TOLD
 from distlab.grade.problems import Frame as Frame
@@ -176,7 +176,10 @@ class PromiseResult(Struct, frozen=True):
     """The number of runs and unit tests that checked the promise."""
     broken: Break | None = None
     unseen: tuple[str, ...] = ()
-    """The required situations that never occurred, which explain an ``UNKNOWN`` state."""
+    """The required situations that never occurred, which explain an ``UNKNOWN`` state.
+
+    For ``NOT_GRADED``, these are the names of the parts that must be written first.
+    """
     page: str = ""
     like: str = ""
     """The description and name of a known bug that violates the promise in the same way, if there is one."""
@@ -227,14 +230,16 @@ class StepResult(Struct, frozen=True):
     """The promise whose check has failed, or has reached a stub."""
     costs_points: bool = False
     """Whether the check that does not pass is also one of the grading's tests."""
+    unseen: tuple[str, ...] | UnsetType = UNSET
+    """Why a step without a failure has not passed, as in :attr:`PromiseResult.unseen`."""
 
     @property
     def has_failed(self) -> bool:
-        return self.state not in (*ACCEPTED, State.NOT_STARTED)
+        return self.state not in (*SETTLED, State.NOT_STARTED)
 
 
 def first_open(steps: Sequence[StepResult]) -> StepResult | None:
-    return next((step for step in steps if step.state not in ACCEPTED), None)
+    return next((step for step in steps if step.state not in SETTLED), None)
 
 
 class SoFar(Struct, frozen=True):
@@ -276,7 +281,7 @@ class PartResult(Struct, frozen=True):
     reused: bool = False
     """Whether this is the stored result of an earlier grading with the same inputs."""
     steps: tuple[StepResult, ...] | UnsetType = UNSET
-    """Only a student's unfinished part has these."""
+    """Only a student's part has these, until it has full points and every step passes."""
     so_far: SoFar | UnsetType = UNSET
     """What such a part has instead, if it declares no steps."""
 
@@ -301,9 +306,9 @@ class PartResult(Struct, frozen=True):
     def shows_only_steps(self) -> bool:
         """Whether the program is so incomplete that its broken promises say little."""
         current = self.current_step
-        return current is not None and (
-            bool(self.unstarted) or not current.has_failed or not self.promises
-        )
+        if current is None or (self.promises and self.is_passed):
+            return False
+        return bool(self.unstarted) or not current.has_failed or not self.promises
 
     @property
     def points(self) -> int:
@@ -317,6 +322,11 @@ class PartResult(Struct, frozen=True):
     def is_passed(self) -> bool:
         """Whether every checked promise passed. Full points do not imply this, because some have no points."""
         return all(promise.state in ACCEPTED for promise in self.promises)
+
+    @property
+    def is_settled(self) -> bool:
+        """Whether every promise has passed, or is not graded yet."""
+        return all(promise.state in SETTLED for promise in self.promises)
 
     def easiest_first(self) -> list[PromiseResult]:
         """Return the promises by the faults that their failures need. A program may have several bugs."""
@@ -403,7 +413,7 @@ def unknown_causes(report: Report | None) -> list[str]:
     return notes
 
 
-_NOT_BROKEN = (*ACCEPTED, State.UNKNOWN)
+_NOT_BROKEN = (*SETTLED, State.UNKNOWN)
 """The reduced set of tests may leave a promise untested, which is not a failure."""
 
 
