@@ -11,6 +11,12 @@ from distlab.grader.reports.result import first_open
 from tests.steps.student import Student, lab_and_part, parts_with_steps
 
 MOST_LINES = 80
+IN_EARLIER_RUNS = {
+    "election.on_pre_vote_reply",
+    "election.on_quorum_check",
+    "persistence.copy_state",
+}
+"""Once their steps are done, the earlier steps' checks go through these functions too."""
 pytestmark = [pytest.mark.parametrize("name", parts_with_steps()), pytest.mark.timeout(900)]
 
 
@@ -63,11 +69,13 @@ def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, bod
     student = Student(tmp_path, name)
     for number, step in enumerate(student.part.steps, 1):
         new = set(step.writes) - student.written
+        student.extend_through(number)
         student.write_steps(number)
         for function in sorted(new):
             found = first_open(student.check(number, mistakes={function: body}))
             assert found, function
-            assert (found.number, bool(found.failure)) == (number, True), function
+            assert found.failure, function
+            assert found.number == number or function in IN_EARLIER_RUNS, function
 
 
 def mistakes_of(name):
@@ -87,8 +95,10 @@ def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
     student = Student(tmp_path, name)
     mistakes = mistakes_of(name)
     for number, step in enumerate(student.part.steps, 1):
+        student.extend_through(number)
         student.write_steps(number)
         for edit in mistakes[step.section]:
             found = first_open(student.check(number, edits=[edit]))
             assert found, edit
-            assert (found.number, found.has_failed) == (number, True), (edit, found)
+            assert found.number == number, (edit, found)
+            assert found.has_failed or found.unseen, (edit, found)

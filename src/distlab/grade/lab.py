@@ -229,6 +229,8 @@ class Step(Struct, frozen=True):
     """What must occur in one of the step's schedules. A program that avoids it has not done the step."""
     not_yet: Sequence[str] = ()
     """The codes of the promises that the step's schedules need not keep, because later steps earn them."""
+    motives: Sequence[UnitTest | Schedule | str] = ()
+    """Tests that show why the step is needed. Until it is begun, the student sees the first that their code fails."""
 
 
 class Exhaustive(Struct, frozen=True, kw_only=True):
@@ -414,8 +416,11 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
             raise ScenarioError(
                 f"the step {step.title!r} needs checks and its own section, and only a later step can replace it"
             )
-        checks = (self._test_named(one) if isinstance(one, str) else one for one in step.checks)
-        return replace(step, checks=tuple(checks))
+
+        def tests(named: Sequence[UnitTest | Schedule | str]) -> tuple[UnitTest | Schedule, ...]:
+            return tuple(self._test_named(one) if isinstance(one, str) else one for one in named)
+
+        return replace(step, checks=tests(step.checks), motives=tests(step.motives))
 
     def _test_named(self, name: str) -> UnitTest | Schedule:
         tests: list[UnitTest | Schedule] = [

@@ -24,6 +24,10 @@ def was_steady(run: Run) -> bool:
     return before in found.leaders
 
 
+def leader_was_elected(run: Run) -> bool:
+    return bool(facts(run).leaders)
+
+
 def leader_changed(run: Run) -> bool:
     """Return whether more than one term had a leader."""
     return len(facts(run).leaders) > 1
@@ -86,6 +90,11 @@ def asked_again(run: Run) -> bool:
 def snapshot_was_sent(run: Run) -> bool:
     """Return whether a server received a snapshot from a leader."""
     return bool(run.trace.delivered(InstallSnapshot))
+
+
+def snapshot_was_taken(run: Run) -> bool:
+    """Return whether a server, rather than a mock peer, sent a snapshot."""
+    return any(run.cluster.role(e.node) == "server" for e in run.trace.sent(InstallSnapshot))
 
 
 def read_under_change(run: Run) -> bool:

@@ -1,4 +1,7 @@
-"""The checks of one server. Each stops at its goal, before a timer reaches a later step's function."""
+"""One server among mock peers, and the checks of parts 2D2 and 2D3.
+
+Each stops at its goal, before a timer reaches a later step's function.
+"""
 
 from __future__ import annotations
 
@@ -20,7 +23,7 @@ _WRITES = (
 )
 
 
-class _Server(FollowerBench):
+class Server(FollowerBench):
     """Server s1, whose peers reply only to these kinds of requests."""
 
     def __init__(
@@ -75,110 +78,8 @@ class _Server(FollowerBench):
         )
 
 
-def asks_for_pre_votes(solution: Solution) -> None:
-    server = _Server(solution)
-    server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
-    count = len(server.said(q.PreVote))
-    server.wait_until(
-        lambda: len(server.said(q.PreVote)) > count,
-        "Server s1 did not ask again when its PreVote got no reply. It must ask after each election timeout.",
-    )
-    expect(
-        server.status.term,
-        0,
-        "Server s1 has the wrong term after asking for pre-votes, which must not change the term.",
-    )
-
-
-def times_out_randomly(solution: Solution) -> None:
-    times = set()
-    for seed in range(12):
-        server = _Server(solution, seed=seed)
-        server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
-        times.add(server.time)
-    require(
-        len(times) > 1,
-        "Twelve new servers all had the same election timeout, which must be random.",
-    )
-
-
-def votes(solution: Solution) -> None:
-    server = _Server(solution)
-    for term, sender, wanted, why in (
-        (1, "s2", q.VoteReply(1, True), "The first candidate of a term must get the vote."),
-        (1, "s2", q.VoteReply(1, True), "The same candidate must get the vote again."),
-        (2, "s3", q.VoteReply(2, True), "A server has a new vote in each term."),
-    ):
-        server.require_reply(q.RequestVote(term, 0, 0), sender, wanted, why)
-    replies = sent(server.deliver(q.RequestVote(1, 0, 0), "s3"), q.VoteReply)
-    for reply in replies[-1:]:
-        expect(
-            reply,
-            q.VoteReply(2, False),
-            "Server s1 sent the wrong VoteReply. In term 2, it must reject a request of term 1.",
-        )
-
-
-def campaigns(solution: Solution) -> None:
-    server = _Server(solution, q.PreVote)
-    server.require_broadcast(q.RequestVote(1, 0, 0), "after both have granted their pre-votes")
-    expect(server.status.role, "candidate", "Server s1 has the wrong role while it asks for votes.")
-
-
-def learns_from_a_denial(solution: Solution) -> None:
-    server = _Server(solution)
-    server.require_broadcast(q.PreVote(1, 0, 0), "after its election timeout")
-    server.deliver(q.PreVoteReply(0, 1, False), "s2")
-    expect(
-        server.status.term,
-        0,
-        "Server s1 has the wrong term after a denied pre-vote, which must not start a new term.",
-    )
-    server.deliver(q.PreVoteReply(5, 1, False), "s3")
-    expect(
-        server.status.term,
-        5,
-        "Server s1 has the wrong term after a PreVoteReply of term 5. It must adopt a newer term.",
-    )
-
-
-def follows(solution: Solution) -> None:
-    server = _Server(solution, q.PreVote)
-    server.wait_until(lambda: server.said(q.RequestVote), "Server s1 did not become a candidate.")
-    why = "A candidate must follow a server that has won the same term."
-    server.require_reply(q.AppendEntries(1, 0, 0, (), 0), "s2", q.AppendReply(1, True, 0), why)
-    expect(
-        (server.status.role, server.status.leader),
-        ("follower", "s2"),
-        f"Server s1 has the wrong role or leader. {why}",
-    )
-
-
-def wins(solution: Solution) -> None:
-    server = _Server(solution, q.PreVote, q.RequestVote, q.AppendEntries)
-    server.wait_until(
-        lambda: server.status.role == "leader",
-        "Server s1 got all votes, but did not become the leader.",
-    )
-    server.wait_until(
-        lambda: server.said(q.AppendEntries), "The new leader s1 did not start replication."
-    )
-    server.wait_until(
-        lambda: server.status.commit,
-        "Leader s1 did not accept its followers' replies, so it committed nothing.",
-    )
-
-
-def wins_alone(solution: Solution) -> None:
-    server = _Server(solution, members=MEMBERS[:1])
-    server.wait_until(
-        lambda: server.status.role == "leader",
-        "The only server of a cluster did not become the leader. It must not wait for any reply.",
-    )
-
-
 def stores_and_applies(solution: Solution) -> None:
-    server = _Server(solution)
+    server = Server(solution)
     entries = (q.Entry(1), q.Entry(1, _WRITES[0]), q.Entry(1, _WRITES[1]))
     why = "A follower must acknowledge the request's last entry, and repeat its round."
     server.require_reply(
@@ -228,7 +129,7 @@ def stores_and_applies(solution: Solution) -> None:
 
 
 def serves_alone(solution: Solution) -> None:
-    server = _Server(solution, members=MEMBERS[:1])
+    server = Server(solution, members=MEMBERS[:1])
     server.wait_until(
         lambda: server.status.role == "leader", "Server s1 did not become the leader."
     )
@@ -249,6 +150,19 @@ def serves_alone(solution: Solution) -> None:
 
 
 def starts_empty(solution: Solution) -> None:
-    status = _Server(solution).status
+    status = Server(solution).status
     expect(status.term, 0, "A new server has the wrong term.")
     expect(status.state, q.State(), "A new server's state machine is not an empty State.")
+
+
+def serves_a_read(solution: Solution) -> None:
+    server = Server(solution, q.PreVote, q.RequestVote, q.AppendEntries)
+    server.wait_until(lambda: server.status.commit, "Server s1 did not commit its no-op as leader.")
+    before = server.status.last_index
+    read = q.Request(q.Command("alice", 1, q.Get("k")))
+    server.require_reply(read, "c1", q.Reply("alice", 1, None), "The key has no value.")
+    expect(
+        server.status.last_index,
+        before,
+        "The leader's log has the wrong last index after a Get, which it must pass to reads.on_read.",
+    )

@@ -66,6 +66,8 @@ class StepList:
         if not failed:  # otherwise its report ends with these
             which = f"LAB={self.lab.argument} PART={self.part.code.lower()}"
             commands = [("hint", f"make hint {which}"), ("read", f"docs/{current.page}")]
+            if current.motive and (run := current.motive.counterexample):
+                commands[:0] = [("why", f"make replay ID={run}"), ("watch", f"make play ID={run}")]
             if not (current.unwritten or current.failure or current.unseen):
                 text = "If you have done that already, see why its check fails."
                 lines += map(styled, wrapped(text, width, _INDENT, _INDENT))
@@ -94,6 +96,8 @@ def advice(
     """Yield the paragraphs below a step that does not pass. A failure has its own report."""
     lab = load_definition(lab_name)
     part = lab.part(code)
+    if step.motive:
+        yield f"Your code needs this step. {step.motive.reason}"
     if not step.has_failed:
         yield from _task(lab, part, step)
     if step.unseen and not step.unwritten:

@@ -12,6 +12,7 @@ from collections.abc import Callable, Collection
 from contextlib import closing, suppress
 from pathlib import Path
 
+from msgspec import UNSET, UnsetType
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part, Promise, Schedule, Step, UnitTest
@@ -24,7 +25,7 @@ from distlab.grader.engine.findings import Findings
 from distlab.grader.engine.judging import Judging
 from distlab.grader.engine.waiting import Waiting
 from distlab.grader.failures.explain import Explainer, Found
-from distlab.grader.reports.result import STEP_CODE, Frame, PromiseResult, State, StepResult
+from distlab.grader.reports.result import STEP_CODE, Break, Frame, PromiseResult, State, StepResult
 from distlab.grader.reports.sources import Source, label
 from distlab.grader.stages.stage import Subject, Trial
 
@@ -89,8 +90,18 @@ class StepChecks:
                     has_failed |= result.has_failed and not step.replaced_by
                 # A later step's failure may only follow from this step's missing extension.
                 has_failed |= not new and stubs.keys().isdisjoint(step.writes)
+            if is_current and not is_begun and result.state is State.NOT_STARTED:
+                result = replace(result, motive=self._motive(step, explainer, defers))
             results.append(result)
         return tuple(results)
+
+    def _motive(self, step: Step, explainer: Explainer | None, defers: bool) -> Break | UnsetType:
+        for test in step.motives:
+            assert not isinstance(test, str)
+            failure = self.failure_of(test)
+            if failure and failure[0].state is State.FAILED:
+                return _explained(failure, explainer, defers).broken or UNSET
+        return UNSET
 
     def first_failure(self, step: Step) -> _Failure | None:
         """Run the step's checks until one fails. An inconclusive check counts only if no other fails."""

@@ -232,6 +232,8 @@ class StepResult(Struct, frozen=True):
     """Whether the check that does not pass is also one of the grading's tests."""
     unseen: tuple[str, ...] | UnsetType = UNSET
     """Why a step without a failure has not passed, as in :attr:`PromiseResult.unseen`."""
+    motive: Break | UnsetType = UNSET
+    """A failure of the student's current code, which the step will cure."""
 
     @property
     def has_failed(self) -> bool:
