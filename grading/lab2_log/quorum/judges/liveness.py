@@ -143,11 +143,20 @@ def leader_stays(run: Run) -> Verdict:
         if event.time >= since:
             if _may_fail_quorum_check(run, before):
                 return kept()
+            leader, _, elected = found.leaders[before]
+            news = [
+                each
+                for each in run.trace.delivered(RequestVote, AppendReply)
+                if (each.node, each.peer) == (leader, event.node) and each.what.term > before
+            ]
+            harm = "A needless election interrupts a working leader."
+            if news:
+                harm = f"Its term {news[0].what.term} later reached that leader, which must then step down."
             return broken(
                 f"Server {event.node} started an election for term {event.what.term}, although the leader "
-                f"of term {before} could still reach a majority. A needless election interrupts a working "
-                "leader.",
-                found.leaders[before][2],
+                f"of term {before} could still reach a majority. {harm}",
+                elected,
+                *(each.id for each in news[:1]),
                 event.id,
                 expected="no new election",
                 got=f"an election for term {event.what.term}",

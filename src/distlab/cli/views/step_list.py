@@ -97,7 +97,7 @@ def advice(
     lab = load_definition(lab_name)
     part = lab.part(code)
     if step.motive:
-        yield f"Your code needs this step. {step.motive.reason}"
+        yield f"Why your code needs it: {step.motive.reason}"
     if not step.has_failed:
         yield from _task(lab, part, step)
     if step.unseen and not step.unwritten:
