@@ -1,4 +1,4 @@
-"""Writes each step's heading, its functions, and its command with the output, into the part's handout.
+"""Writes each step's heading and functions into the part's handout, and the command after the first and last step.
 
 An author writes ``### Step {#section}`` and the text below it. The sections must be in the order of ``Part.steps``.
 """
@@ -59,7 +59,9 @@ def _command(lab: Lab, part: Part, number: int) -> str:
     command = f"make grade LAB={lab_argument(lab.name)} PART={part.code.lower()}"
     if number == len(part.steps):  # a finished part shows its promises instead of the steps
         output = f"{lab.name_of(part)} {part.title}    {part.points}/{part.points}"
-    else:
-        (line,) = row(StepResult(number, part.steps[number - 1].title, State.PASSED), width=100)
+    elif number == 1:
+        (line,) = row(StepResult(number, part.steps[0].title, State.PASSED), width=100)
         output = line.plain
+    else:
+        return ""
     return f"```console\n$ {command}\n{output}\n```"

@@ -212,7 +212,8 @@ PART_D2 = Part(
         Promise(
             "RF-C3",
             "A leader with nothing to replicate must send each follower at most 45 messages per "
-            "second. No message may ever hold more than config.batch log entries.",
+            "second. No message may ever hold more than config.batch log entries. "
+            "Under load, messages, memory and bytes on disk must stay within the cost limits.",
             2,
             "quiet",
             judge=judged(

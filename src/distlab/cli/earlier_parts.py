@@ -9,11 +9,12 @@ from distlab.cli.progress import last_report, remember
 from distlab.cli.results_screen import failures_of, show_results
 from distlab.cli.terminal.grading_bars import Progress
 from distlab.cli.terminal.screen import Screen
+from distlab.course.pages.states import broken
 from distlab.grader.processes.children import Children
 from distlab.grader.processes.explanations import Explanations
 from distlab.grader.processes.result_cache import ResultCache
 from distlab.grader.processes.runner import Request, grade
-from distlab.grader.reports.result import Report
+from distlab.grader.reports.result import PartResult, Report
 
 
 def grade_outdated_parts(
@@ -29,7 +30,7 @@ def grade_outdated_parts(
         return True
     names = outdated.part.replace(",", ", ")
     screen.say("")
-    screen.say(f"Grading {names} again, because you have changed files that the tests use.")
+    screen.say(f"Grading {names} again, because of your changes to the files that the tests use.")
     with Progress(screen, keeps_finished=False) as progress:
         again = grade(outdated, progress, cache=cache, children=children)
     remember(again)
@@ -45,18 +46,26 @@ def grade_outdated_parts(
 def _outdated(request: Request, report: Report) -> Request | None:
     """Return a request for the other parts of the report's labs whose good results may no longer hold.
 
-    A student who is still at work on the graded parts should not wait for those, so then there are none.
+    A part that shares a file with the graded ones stays due until it passes again. A student who is still at work
+    on the graded parts should not wait for others, so then there are none.
     """
     last = last_report()
     if last is None or not all(part.is_settled for lab in report.labs for part in lab.parts):
         return None
     graded = {lab.name: {part.code for part in lab.parts} for lab in report.labs}
+    files = {file for lab in report.labs for part in lab.parts for file in part.modules}
+
+    def is_due(part: PartResult) -> bool:
+        if part.is_settled:
+            return have_changed([part])
+        is_finished = not (part.unstarted or part.shows_only_steps)
+        return is_finished and bool(broken(part)) and not files.isdisjoint(part.modules)
+
     names = {
         lab.name_of(part): lab.name
         for lab in last.labs
         for part in lab.parts
-        if lab.name in graded and part.code not in graded[lab.name]
-        if part.is_settled and have_changed([part])
+        if lab.name in graded and part.code not in graded[lab.name] and is_due(part)
     }
     if not names:
         return None
