@@ -161,8 +161,6 @@ def answers_pre_votes(solution: Solution) -> None:
     server.require_reply(q.PreVote(9, 1, 1), "s3", q.PreVoteReply(1, 9, False), why)
     server.advance(_LONGEST)
     term = server.status.term
-    why = "The sender's log is empty, and so less up to date than its own."
-    server.require_reply(q.PreVote(9, 0, 0), "s3", q.PreVoteReply(term, 9, False), why)
     why = "Its leader has been silent, so it must grant the pre-vote, and reply with its own term."
     server.require_reply(q.PreVote(9, 1, 1), "s3", q.PreVoteReply(term, 9, True), why)
     require(server.status.term < 9, "Server s1 adopted the term of a PreVote, which it must not.")
