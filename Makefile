@@ -28,7 +28,7 @@ unexport no_variable $(foreach each,$(typed),$(if $(findstring $$,$(value $(each
 site_builder = PYTHONUTF8=1 $(BIN)/python -c 'from distlab.project_packages import reserve; reserve("tools"); from tools.build_site import main; main()'
 
 .DEFAULT_GOAL := help
-.PHONY: help setup demo course grade watch replay play show trace hint warmup quiz own live combine plot drill doctor submit update docs site clean moved
+.PHONY: help setup demo course grade watch replay play show trace hint warmup quiz own live combine plot drill doctor restore submit update docs site clean moved
 
 help: ## show this list
 	@echo "make COMMAND [LAB=2] [PART=c] [PROMISE=...] [SEED=...]"
@@ -37,7 +37,7 @@ help: ## show this list
 
 setup: .venv/stamp ## create .venv (the other commands do this automatically)
 
-demo course grade watch replay play show trace hint warmup quiz own live combine plot drill doctor submit update: .venv/stamp
+demo course grade watch replay play show trace hint warmup quiz own live combine plot drill doctor restore submit update: .venv/stamp
 	@$(run)
 
 # Only these two commands need aiohttp and matplotlib, so the others do not install them.
@@ -70,6 +70,7 @@ plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOL
 drill:  ## find and repair the cause of an outage in a live service  [SEED= MINUTES=]
 # END UNRELEASED
 doctor: ## check that this machine is ready  [HOSTS=]
+restore: ## restore a starter file, and keep a copy of yours  [FILE=]
 submit: ## create the file to hand in  [ASSIGNMENT= LAB= OUT=]
 update: ## install a new release and keep your work  [INPUT= EDITED=1 REMOTE=]
 

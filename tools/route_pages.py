@@ -15,6 +15,7 @@ from distlab.course.teaching.route import (
     detours,
     efforts,
     handout_of,
+    in_route_order,
     shortcuts,
     tracks,
     without_skip_notes,
@@ -52,7 +53,7 @@ class RoutePages:
                     raise SystemExit(
                         f"part {name} builds on {earlier}, which no listing.toml lists"
                     )
-        self._pages = {name: pages[name] for name in self._efforts}
+        self._pages = {name: pages[name] for name in in_route_order(self._efforts, str)}
         self._lectures = lectures_by_part(root() / "docs/lectures")
         self._common = [part for track in self._tracks[:2] for part in track.parts]
 
@@ -138,7 +139,7 @@ class RoutePages:
         return text.replace("\n", f"\n\n{SKIP_NOTE} this page. Go to {self._next_core(page)}.\n", 1)
 
     def _next_core(self, page: str) -> str:
-        order = list(self._efforts)
+        order = list(self._pages)
         later = order[order.index(self._parts_on(page)[-1]) + 1 :]
         return next((self._link(p, page) for p in later if p in self._common), END_OF_CORE)
 

@@ -26,7 +26,7 @@ from distlab.core.overlay import modules_in
 from distlab.course.assignments.loading import load_lab
 from distlab.course.assignments.points import points_as_toml
 from distlab.course.publish.skeleton import derived_tree
-from distlab.course.teaching.route import handout_of
+from distlab.course.teaching.route import handout_of, in_route_order
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project import released
 from distlab.grade.project.layout import (
@@ -138,7 +138,7 @@ def parts(*, with_own_work: bool) -> str:
     described = [
         _described(lab, part, texts, given[lab.name])
         for lab in labs
-        for part in lab.parts
+        for part in in_route_order(lab.parts, lab.name_of)
         if not part.has_scripts  # a browser has neither greenlet nor pyzmq
     ]
     return json.dumps({"parts": described, "given": given})

@@ -69,13 +69,13 @@ def test_the_shortcut_to_raft_needs_no_other_part_and_leads_back_to_the_start():
     assert {p for part in raft.parts for p in efforts()[part].after} <= set(raft.parts)
     assert suggested("2D1") == ["2D2"]
     assert suggested("2D1", "2D2") == ["2D3"]
-    assert suggested(*raft.parts) == ["0A"]
+    assert suggested(*raft.parts) == ["0B"]
 
 
 def test_the_welcome_offers_the_shortcut_after_the_first_part():
     lines = Welcome(Report((), "0.2.0", 1, "own", "reference"), offers_tutorial=True).render(100)
     offered = re.findall(r"LAB=(.*)", "\n".join(map(str, lines)))
-    assert offered == ["tutorial", "0 PART=a", "2 PART=d1"]
+    assert offered == ["tutorial", "0 PART=b", "2 PART=d1"]
 
 
 def test_a_part_that_is_not_released_is_never_suggested():

@@ -184,7 +184,7 @@ def test_the_tutorial_can_be_completed_from_the_home_page(tab: Page) -> None:
             tab.keyboard.insert_text(code)
         assert graded(tab) == status
         assert text in tab.inner_text("#result").replace("→", "->")
-    tab.click("text=Continue with 0A")
+    tab.click("text=Continue with 0B")
     assert tab.locator("#save").is_visible()
     tab.click("header >> text=distlab")
     tab.wait_for_selector(".labs")

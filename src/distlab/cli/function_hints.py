@@ -9,7 +9,7 @@ from distlab.cli.program import NotReady, usage
 from distlab.cli.progress import hint_memory, last_report, shown_before, stub_behind
 from distlab.cli.state_folder import own_folder, write
 from distlab.cli.terminal.screen import Screen, styled, wrapped
-from distlab.course.pages.states import BROKEN, broken
+from distlab.course.pages.states import BROKEN, broken, in_working_order
 from distlab.course.teaching.steps import Stub, stubs_of, unwritten
 from distlab.grade.lab import Lab
 from distlab.grade.project.commands import adapt_commands
@@ -38,7 +38,7 @@ def next_stub(lab: Lab, part: str) -> Stub | None:
     """
     report = last_report(lab.name)
     graded = [each for each in (report.labs if report else ()) if each.name == lab.name]
-    results = [of for each in graded for of in each.parts if of.code.startswith(part)]
+    results = [of for _, of in in_working_order(graded) if of.code.startswith(part)]
     if any(broken(of) or broken(of.together or of) for of in results):
         return None
     results = [of for of in results if not (of.is_passed and have_changed([of]))]

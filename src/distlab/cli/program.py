@@ -65,6 +65,7 @@ COMMANDS = {
     "maelstrom": "test a Maelstrom node in any language",
     "docs": "serve the handouts to your browser",
     "doctor": "check that this machine can run the labs",
+    "restore": "restore a starter file, and keep a copy of yours",
     "submit": "make the file to hand in",
     "update": "install a new release and keep your work",
     "skeleton": "regenerate labs/ from the reference solutions",

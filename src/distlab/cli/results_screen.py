@@ -10,8 +10,15 @@ from distlab.cli.progress import evidence_for, note_failure
 from distlab.cli.terminal.screen import Screen, View
 from distlab.cli.views.failure import FailureScreen
 from distlab.cli.views.lab_page import LabPage, PartPage
+from distlab.cli.views.missing_files import MissingFiles, missing_files
 from distlab.cli.views.overview import FailsTogether, Substitutes
-from distlab.course.pages.states import BROKEN, failures_to_show, is_begun, is_done, with_state
+from distlab.course.pages.states import (
+    BROKEN,
+    failures_to_show,
+    in_working_order,
+    is_done,
+    with_state,
+)
 from distlab.grade.rules import own_invariants
 from distlab.grader.engine.together import failures_together
 from distlab.grader.processes.explanations import Explanations, with_break
@@ -69,6 +76,8 @@ def show_results(
 ) -> None:
     """Show the parts, and then the failure. With ``rows``, a failure's screen has that height and no commands."""
     views = _summary(report, failure, is_whole, is_brief=rows is not None)
+    if files := missing_files(report):
+        views.append(MissingFiles(files))
     lines = [line for view in views for line in (Text(), *view.render(screen.width))][1:]
     if failure is not None and rows is None:
         lines.append(Text())
@@ -82,7 +91,7 @@ def show_results(
 
 
 def _summary(report: Report, failure: Failure | None, is_whole: bool, is_brief: bool) -> list[View]:
-    parts = [(lab, part) for lab in report.labs for part in lab.parts]
+    parts = in_working_order(report.labs)
     views: list[View] = []
     if is_whole or (len(parts) > 1 and not (is_brief and failure)):
         views += (LabPage(lab, is_whole=is_whole) for lab in report.labs)
@@ -93,8 +102,6 @@ def _summary(report: Report, failure: Failure | None, is_whole: bool, is_brief: 
             views += (PartPage(*each) for each in parts if each[1].code == failure.part.code)
         return [*views, FailsTogether(failure.lab, failure.part)]
     unfinished = [(lab, part) for lab, part in parts if not (is_done(part) or part.fault)]
-    # The parts with steps are those of the core path, so they precede the electives.
-    unfinished.sort(key=lambda each: (not is_begun(each[1]), not each[1].steps))
     focus = [(failure.lab, failure.part)] if failure else parts if len(parts) == 1 else unfinished
     return views if is_whole else [*views, *(PartPage(*each) for each in focus[:1])]
 

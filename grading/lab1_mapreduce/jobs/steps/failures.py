@@ -9,7 +9,7 @@ from functools import partial
 
 from distlab.grade.lab import Step
 from distlab.grade.unit_tests import unit_test
-from grading.lab1_mapreduce.jobs.steps import masters, recovery
+from grading.lab1_mapreduce.jobs.steps import masters, recovery, takeover
 from grading.lab1_mapreduce.jobs.unit_tests.masters import (
     failures_are_counted_exactly,
     missed_output_is_made_again,
@@ -136,8 +136,18 @@ STEPS = (
         "A second master takes over",
         "step-second-master",
         checks=[
+            unit_test("one of two masters is silent", takeover.leaves_a_silent_master, "worker"),
+            unit_test("one of two masters has no work", takeover.leaves_an_idle_master, "worker"),
+            unit_test("the only master's replies are lost", takeover.keeps_the_only_master),
             "the first master crashes permanently",
             "the first master crashes permanently and tasks are long",
+        ],
+    ),
+    Step(
+        "An unacknowledged report does not block a worker",
+        "step-unacknowledged-report",
+        checks=[
+            unit_test("a report gets no Noted", takeover.asks_while_a_report_is_pending, "worker"),
             "the first master crashes permanently while the only worker is busy and messages are slow",
             "the first master crashes permanently and the worker crashes before it commits",
         ],

@@ -21,6 +21,7 @@ from distlab.cli.program import PASSED, usage
 from distlab.cli.protocol_call import ProtocolCall
 from distlab.cli.student.replay import find
 from distlab.cli.targets import chosen, single_option
+from distlab.course.teaching.route import in_route_order
 from distlab.grade.playground.guarded_server import cannot_listen
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import lab_names
@@ -116,7 +117,8 @@ def _of_part(lab: str, part: str, scene: str) -> Request:
         usage(
             "name one part or one counterexample, as in: make play LAB=0 PART=b; or use --test FILE"
         )
-    simulated = (each.code for each in load_definition(wanted.labs[0]).parts if each.cluster)
+    found = load_definition(wanted.labs[0])
+    simulated = (each.code for each in in_route_order(found.parts, found.name_of) if each.cluster)
     code = next((code for code in simulated if code.startswith(wanted.part.upper())), wanted.part)
     return Request(Subject(wanted.labs[0], code, "" if scene else "own", scene=scene))
 

@@ -2,8 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
+
 from distlab.course.messages import plural
 from distlab.course.publish.first_task import own_progress
+from distlab.course.teaching.route import in_route_order
 from distlab.grade.problems import ACCEPTED
 from distlab.grader.reports.result import (
     NO_ANSWER,
@@ -54,6 +57,13 @@ def steps_done(part: PartResult) -> str:
 
 def is_begun(part: PartResult) -> bool:
     return part.has_begun_steps or bool(own_progress(part).passed) or not part.is_not_started
+
+
+def in_working_order(labs: Iterable[LabResult]) -> list[tuple[LabResult, PartResult]]:
+    """Return the parts in the order in which to continue: those that are begun, and then along the route."""
+    parts = [(lab, part) for lab in labs for part in in_route_order(lab.parts, lab.name_of)]
+    # The parts with steps are those of the core path, so they precede the electives.
+    return sorted(parts, key=lambda each: (not is_begun(each[1]), not each[1].steps))
 
 
 def with_state(lab: LabResult | PartResult, state: State) -> list[PromiseResult]:

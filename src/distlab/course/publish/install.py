@@ -4,7 +4,7 @@ It installs the skeletons in ``labs/``, and a new release over an earlier one. A
 ``labs/.derived.json``, maps each installed path to its SHA-256 (with normalized line endings). A file whose hash
 differs was edited, and is overwritten only with ``force``.
 
-:func:`apply` is the only function that replaces or removes a file in ``labs/``. It always keeps a copy, because a
+Only :func:`apply` and ``distlab restore`` replace or remove a file in ``labs/``. Both always keep a copy, because a
 manifest can be wrong.
 """
 

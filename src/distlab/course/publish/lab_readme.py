@@ -12,6 +12,7 @@ from itertools import groupby
 from pathlib import Path
 
 from distlab.course.publish.first_task import first_function
+from distlab.course.teaching.route import in_route_order
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import TUTORIAL, lab_argument
 from distlab.grade.solution import load_definition
@@ -52,7 +53,7 @@ def _readme(project: Path, name: str, files: Mapping[str, bytes]) -> str:
         "",
     ]
     rest = set(files)
-    for part in lab.parts:
+    for part in in_route_order(lab.parts, lab.name_of):
         edited = _files_to_edit(part, files)
         lines += _entry(project, lab, part, edited)
         rest -= set(edited)

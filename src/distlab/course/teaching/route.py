@@ -3,9 +3,9 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Collection, Mapping
+from collections.abc import Callable, Collection, Iterable, Mapping
 from pathlib import Path
-from typing import Literal
+from typing import Literal, TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -15,6 +15,8 @@ from distlab.grade.project.layout import is_displaced, lab_names, lab_number, ro
 
 SKIP_NOTE = "> The core path skips"
 """The start of a handout's line that leads a self-learner past a part."""
+
+_Item = TypeVar("_Item")
 
 
 class Effort(Struct, frozen=True, forbid_unknown_fields=True):
@@ -66,6 +68,15 @@ def detours() -> list[Track]:
 def _routes() -> dict[str, list[Track]]:
     text = Path(__file__).with_suffix(".toml").read_bytes()
     return msgspec.toml.decode(text, type=dict[str, list[Track]])
+
+
+def in_route_order(items: Iterable[_Item], part_of: Callable[[_Item], str]) -> list[_Item]:
+    """Sort the items whose part, such as ``0B``, is in the first afternoon or the core path. Others stay in place."""
+    afternoon, core, *_ = tracks()
+    route, items = afternoon.parts + core.parts, list(items)
+    on_route = [item for item in items if part_of(item) in route]
+    ordered = iter(sorted(on_route, key=lambda item: route.index(part_of(item))))
+    return [next(ordered) if part_of(item) in route else item for item in items]
 
 
 def shortcuts() -> list[Stage]:

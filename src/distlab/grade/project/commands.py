@@ -18,7 +18,7 @@ COURSE_FILE = ".course.json"
 
 _COMMAND = re.compile(
     r"\bmake (?=(?:demo|course|grade|watch|replay|show|trace|hint|warmup|quiz|own|live|combine|plot|drill"
-    r"|doctor|submit|update|docs|play)\b)"
+    r"|doctor|restore|submit|update|docs|play)\b)"
 )
 _VENV = re.compile(r", with \.venv/bin/ in front|(?<![^\s`(])\.venv/bin/")
 _FLAG = re.compile(
@@ -45,7 +45,7 @@ def adapt_commands(text: str) -> str:
 def without_make(text: str) -> str:
     """Return ``text`` with each ``make`` command and variable replaced by the ``distlab`` command and option."""
     text = _COMMAND.sub("distlab ", text).replace("make help", "distlab --help")
-    text = _VENV.sub("", text)
+    text = _VENV.sub("", text).replace("distlab restore FILE=", "distlab restore ")
     text = _FLAG.sub(lambda found: f"--{found[1].lower()}", text)
     return _OPTION.sub(lambda found: f"--{found[1].lower()} {found[2]}".rstrip(), text)
 
