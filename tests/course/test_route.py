@@ -9,7 +9,7 @@ import pytest
 from distlab.cli.views.route import Welcome
 from distlab.course.assignments.loading import parse_course
 from distlab.course.assignments.plan import PLANS, plan_text
-from distlab.course.teaching.route import efforts, next_parts, shortcuts, tracks
+from distlab.course.teaching.route import efforts, in_route_order, next_parts, shortcuts, tracks
 from distlab.grade.solution import lab_names, load_definition, root
 from distlab.grader.reports.result import Report
 
@@ -88,3 +88,7 @@ def test_the_points_of_a_plan_follow_the_hours(name):
     known = efforts()
     for each in parse_course(plan_text(name, date(2028, 2, 7), ZoneInfo("UTC"))).assignments:
         assert each.total == 10 * sum(known[part].hours for part in each.parts)
+
+
+def test_only_the_parts_on_the_common_route_are_reordered():
+    assert in_route_order(["0A", "0C", "0B", "1A", "1B"], str) == ["0B", "0C", "0A", "1A", "1B"]
