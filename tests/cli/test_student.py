@@ -157,14 +157,14 @@ def test_help_lists_exactly_the_available_commands(student: Student) -> None:
 def test_make_grade_welcomes_a_student_and_then_suggests_the_next_part(student: Student) -> None:
     said = " ".join(student.types("PYTHONIOENCODING=ascii make grade", code=2).split())
     assert "begin make grade LAB=tutorial" in said
-    assert "then make grade LAB=0 PART=a" in said
+    assert "then make grade LAB=0 PART=b" in said
     assert 'which make reports as "Error 1"' in said
-    files = [student.folder / "labs/lab0_rpc" / name for name in ("framing.py", "echo.py")]
+    files = [student.folder / "labs/lab0_rpc" / name for name in ("client.py", "server.py")]
     skeletons = {file: file.read_text() for file in files}
     for file in files:
         file.write_text((PROJECT / "solutions/lab0_rpc/reference" / file.name).read_text())
-    assert "make grade LAB=0 PART=b" in student.types("make grade LAB=0 PART=a")
-    assert "make grade LAB=0 PART=b" in student.types("make grade", code=2)
+    assert "make grade LAB=0 PART=a" in student.types("make grade LAB=0 PART=b")
+    assert "make grade LAB=0 PART=a" in student.types("make grade", code=2)
     for file, text in skeletons.items():
         file.write_text(text)
 

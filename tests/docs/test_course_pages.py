@@ -55,8 +55,8 @@ def test_tables_and_sections_show_the_assignments(page) -> None:
     assert re.search(r"\| \[0 RPC\].*\| 31 \|", page("labs/index.md"))
     handout = page("labs/lab0.md") + page("labs/lab0-tracing.md")
     assert re.findall(r"^\| \[0.*\| (.*) \|$", handout, re.M)[:4] == [
-        "20",
         "11",
+        "20",
         "not assigned",
         "not assigned",
     ]
