@@ -9,7 +9,7 @@ import pytest
 from distlab.cli.views.route import Welcome
 from distlab.course.assignments.loading import parse_course
 from distlab.course.assignments.plan import PLANS, plan_text
-from distlab.course.teaching.route import efforts, next_parts, shortcuts, tracks
+from distlab.course.teaching.route import efforts, in_route_order, next_parts, shortcuts, tracks
 from distlab.grade.solution import lab_names, load_definition, root
 from distlab.grader.reports.result import Report
 
@@ -69,13 +69,13 @@ def test_the_shortcut_to_raft_needs_no_other_part_and_leads_back_to_the_start():
     assert {p for part in raft.parts for p in efforts()[part].after} <= set(raft.parts)
     assert suggested("2D1") == ["2D2"]
     assert suggested("2D1", "2D2") == ["2D3"]
-    assert suggested(*raft.parts) == ["0A"]
+    assert suggested(*raft.parts) == ["0B"]
 
 
 def test_the_welcome_offers_the_shortcut_after_the_first_part():
     lines = Welcome(Report((), "0.2.0", 1, "own", "reference"), offers_tutorial=True).render(100)
     offered = re.findall(r"LAB=(.*)", "\n".join(map(str, lines)))
-    assert offered == ["tutorial", "0 PART=a", "2 PART=d1"]
+    assert offered == ["tutorial", "0 PART=b", "2 PART=d1"]
 
 
 def test_a_part_that_is_not_released_is_never_suggested():
@@ -88,3 +88,7 @@ def test_the_points_of_a_plan_follow_the_hours(name):
     known = efforts()
     for each in parse_course(plan_text(name, date(2028, 2, 7), ZoneInfo("UTC"))).assignments:
         assert each.total == 10 * sum(known[part].hours for part in each.parts)
+
+
+def test_only_the_parts_on_the_common_route_are_reordered():
+    assert in_route_order(["0A", "0C", "0B", "1A", "1B"], str) == ["0B", "0C", "0A", "1A", "1B"]
