@@ -45,10 +45,8 @@ def with_steps(page: str, lab: Lab, part: Part) -> str:
 
 
 def _task(part: Part, number: int) -> str:
-    earlier = {name for step in part.steps[: number - 1] for name in step.writes}
-    writes = part.steps[number - 1].writes
-    new = [name for name in writes if name not in earlier]
-    old = [name for name in writes if name in earlier]
+    old = part.extended_by(number)
+    new = [name for name in part.steps[number - 1].writes if name not in old]
     tasks = {"Write": new, "Extend": old}
     return " ".join(
         f"**{verb}** {named_functions(names)}." for verb, names in tasks.items() if names

@@ -33,17 +33,10 @@ def test_every_stub_has_a_step_and_hints(tmp_path, name):
             assert hints_of_step(student.lab.name, student.part.code, step.section), step.title
 
 
-def extending_steps(part):
-    earlier = set()
-    for step in part.steps:
-        if earlier.intersection(step.writes):
-            yield step.section
-        earlier.update(step.writes)
-
-
 def test_each_step_passes_once_it_is_written_and_no_sooner(tmp_path, name):
     student = Student(tmp_path, name)
-    assert list(student.before) == list(extending_steps(student.part)), (
+    steps = enumerate(student.part.steps, 1)
+    assert list(student.before) == [s.section for n, s in steps if student.part.extended_by(n)], (
         f"tests/steps/before/{name}.toml must undo each step that extends functions, in their order:\n"
         'section = [["module", "text after the step", "text before the step"]]'
     )

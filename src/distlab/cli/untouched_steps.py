@@ -76,10 +76,10 @@ def with_untouched_step(lab: str, result: PartResult) -> PartResult:
 
 
 def _extends(part: Part, step: StepResult) -> bool:
-    """Return whether all of the step's functions belong to earlier steps too. A hang is never expected."""
-    earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
-    writes = part.steps[step.number - 1].writes
-    return bool(writes) and earlier.issuperset(writes) and step.state is not State.STUCK
+    """Return whether all of the step's functions belong to earlier steps or parts. A hang is never expected."""
+    extended = part.extended_by(step.number)
+    is_new = any(name not in extended for name in part.steps[step.number - 1].writes)
+    return bool(extended) and not is_new and step.state is not State.STUCK
 
 
 def _is_just_reached(result: PartResult, step: StepResult, before: Reached | None) -> bool:

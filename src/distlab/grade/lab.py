@@ -231,6 +231,8 @@ class Step(Struct, frozen=True):
     """The codes of the promises that the step's schedules need not keep, because later steps earn them."""
     motives: Sequence[UnitTest | Schedule | str] = ()
     """Tests that show why the step is needed. Until it is begun, the student sees the first that their code fails."""
+    extends: Sequence[str] = ()
+    """The functions of earlier parts that the step changes."""
 
 
 class Exhaustive(Struct, frozen=True, kw_only=True):
@@ -432,6 +434,12 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
         raise ScenarioError(
             f"a step names {name!r}, but part {self.code} has no such unit test or schedule"
         )
+
+    def extended_by(self, number: int) -> list[str]:
+        """Return the functions that the step with this number changes, rather than writes for the first time."""
+        step = self.steps[number - 1]
+        earlier = {name for each in self.steps[: number - 1] for name in each.writes}
+        return [*(name for name in step.writes if name in earlier), *step.extends]
 
     @property
     def points(self) -> int:

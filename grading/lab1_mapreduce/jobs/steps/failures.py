@@ -53,6 +53,7 @@ STEPS = (
             ),
         ],
         replaced_by="step-zombies",
+        extends=["shuffle.due_requests", "shuffle.append_piece", "worker.Worker.on_retry"],
     ),
     Step(
         "Workers send heartbeats, and obey Abandon",
@@ -87,6 +88,7 @@ STEPS = (
             _WORKER_CRASH,
         ],
         replaced_by="step-zombies",
+        extends=["master.Master.on_ask"],
     ),
     Step(
         "Workers that return do no harm",
@@ -112,12 +114,18 @@ STEPS = (
             "a map output is fetched in many small pieces",
             "a task's lease expires twice, and then an attempt is killed",
         ],
+        extends=["master.Master.on_attempt_failed", "master.Master.on_ask"],
     ),
     Step(
         "A record that crashes the program is skipped",
         "step-poison",
         checks=["a record crashes the program"],
         calls=["skipping.last_gasp", "skipping.one_by_one"],
+        extends=[
+            "worker.Worker.on_map_attempt",
+            "master.Master.on_attempt_failed",
+            "master.Master.on_ask",
+        ],
     ),
     Step(
         "The master survives a restart",
@@ -131,6 +139,7 @@ STEPS = (
             "a worker with many map outputs crashes permanently and the master restarts",
         ],
         calls=["checkpoint.begin_epoch", "checkpoint.restore", "checkpoint.save"],
+        extends=["master.Master.on_start", "master.Master.on_submit"],
     ),
     Step(
         "A second master takes over",
@@ -142,6 +151,7 @@ STEPS = (
             "the first master crashes permanently",
             "the first master crashes permanently and tasks are long",
         ],
+        extends=["worker.Worker.on_retry", "worker.Worker.on_idle"],
     ),
     Step(
         "An unacknowledged report does not block a worker",
@@ -150,6 +160,11 @@ STEPS = (
             unit_test("a report gets no Noted", takeover.asks_while_a_report_is_pending, "worker"),
             "the first master crashes permanently while the only worker is busy and messages are slow",
             "the first master crashes permanently and the worker crashes before it commits",
+        ],
+        extends=[
+            "worker.Worker.on_map_attempt",
+            "worker.Worker.on_reduce_attempt",
+            "worker.Worker.on_noted",
         ],
     ),
 )

@@ -47,7 +47,7 @@ class StepList:
         if current is not None:
             waiting = [step for step in waiting if step.number < current.number and not failed]
         shown = {step.number for step in (*failed, *[*passed, *waiting][-_MOST_PASSED:])}
-        lines = []
+        lines: list[Text] = []
         if current is not None and has_all_points:
             text = f"The part has full points, but step {current.number} does not pass."
             lines += (styled(line, "odd") for line in wrapped(text, width, "  "))
@@ -119,8 +119,7 @@ def _task(lab: Lab, part: Part, step: StepResult) -> Iterator[str]:
             if Path(file).stem in part.modules
             else _withheld(place, "another part")
         )
-    earlier = {name for one in part.steps[: step.number - 1] for name in one.writes}
-    if extended := [name for name in part.steps[step.number - 1].writes if name in earlier]:
+    if extended := part.extended_by(step.number):
         yield f"Extend {named_functions(extended).replace('`', '')}"
     if broken and not step.unwritten:
         yield from _about_another_stub(lab, part, broken)

@@ -91,9 +91,8 @@ def _entry(project: Path, lab: Lab, part: Part, edited: Iterable[str]) -> list[s
 
 def _steps(part: Part) -> Iterator[str]:
     for number, step in enumerate(part.steps, 1):
-        yield f"    {number}. {step.title}" + (
-            f": {named_functions(step.writes)}." if step.writes else "."
-        )
+        functions = named_functions([*step.writes, *step.extends])
+        yield f"    {number}. {step.title}" + (f": {functions}." if functions else ".")
 
 
 def named_functions(names: Iterable[str]) -> str:
