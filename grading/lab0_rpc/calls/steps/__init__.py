@@ -69,7 +69,7 @@ STEPS = (
     Step(
         "The client survives a crash",
         "step-client-crash",
-        [*_client("on_start", "on_answer"), *_server("session_of")],
+        [*_client("on_start", "on_answer"), *_server("on_call", "session_of")],
         [
             "the client restarts three times",
             "the client restarts after its clock is set back",

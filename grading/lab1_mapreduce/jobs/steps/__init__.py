@@ -106,6 +106,7 @@ MASTER_AND_WORKERS = (
                 "a copy of a request that got Idle", masters.loses_no_task_to_a_copy, "master"
             ),
             unit_test("reports after the job's end", masters.acknowledges_after_the_end, "master"),
+            unit_test("a late copy of a Noted", workers.ignores_a_second_noted, "worker"),
             unit_test("late copies of pieces", workers.ignores_old_pieces, "worker"),
             "a duplicate Ask arrives after 50 ms",
             "MapDone from worker-2 is duplicated after 40 ms",

@@ -174,6 +174,24 @@ def ignores_old_orders(solution: Solution) -> None:
         )
 
 
+def ignores_a_second_noted(solution: Solution) -> None:
+    worker = _Worker(solution)
+    first = worker.maps(0)
+    worker.begins(1)
+    worker.waits(5 * TICK)
+    newest = worker.newest[MASTER]
+    worker.replied.clear()
+    worker.deliver(p.Noted(first, True), MASTER)
+    worker.waits(5 * TICK)
+    require(
+        worker.newest[MASTER] == newest,
+        "A worker asked for work while it was running a map attempt, "
+        "after a second Noted for its previous attempt had arrived.",
+        "no new Ask",
+        p.Ask(worker.newest[MASTER]),
+    )
+
+
 def survives_a_late_fetch(solution: Solution) -> None:
     worker = _Worker(solution)
     worker.deliver(p.Fetch(p.Attempt("old", "map", 0, MASTER, 1, 1), 0, 0, 3), "worker-3")

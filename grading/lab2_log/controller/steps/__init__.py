@@ -11,7 +11,7 @@ CONTROLLER = (
         "An in-sync replica is elected",
         "step-elect",
         ["decisions.elect_if_leaderless"],
-        [unit_test("four elections", decisions.elects_from_the_isr, "decisions")],
+        [unit_test("three elections", decisions.elects_from_the_isr, "decisions")],
         replaced_by="step-fence",
     ),
     Step(
@@ -50,7 +50,6 @@ CONTROLLER = (
             "controller.Controller.announce_partition_states",
             "controller.Controller.on_heard",
             "controller.Controller.on_tend",
-            "controller.Controller.observe_quorum",
         ],
         [
             unit_test("announcements are lost", controllers.announces_until_heard, "controller"),

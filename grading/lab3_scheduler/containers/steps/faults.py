@@ -132,6 +132,7 @@ STEPS = (
         ],
         [
             unit_test("an NM restarts twice", nodes.restarts, "node_manager"),
+            unit_test("a stale NodeAnswer", nodes.ignores_an_old_answer, "node_manager"),
             "a stale node heartbeat",
             "a node crashes and restarts immediately",
             "a node crashes twice",

@@ -199,3 +199,20 @@ def restarts(solution: Solution) -> None:
             "another RegisterNode",
             "none",
         )
+
+
+def ignores_an_old_answer(solution: Solution) -> None:
+    node = _Node(solution)
+    old = node.life
+    node.crash()
+    for request in sent(node.start() + node.advance(25 * MS), p.RegisterNode):
+        node.life = request.life
+    node.deliver(p.NodeRegistered(node.life, 1), "rm")
+    node.answer()
+    node.advance(1)
+    node.deliver(p.NodeAnswer(old, 1, node.time, (), (node.lease(1).lease.container,), ()), "rm")
+    expect(
+        words.exits(node.beat().completed),
+        "no ended containers",
+        "The NM followed an order in a NodeAnswer for an earlier incarnation, which it must ignore.",
+    )

@@ -109,7 +109,7 @@ TWO_PHASE_COMMIT = (
     Step(
         "A refused transfer aborts everywhere",
         "step-abort",
-        _participant("refuse", "on_work", "try_work", "on_decision")
+        _participant("refuse", "on_work", "try_work", "on_prepare", "on_decision", "end")
         + _coordinator("on_refused", "abort", "on_worked", "on_vote"),
         [
             unit_test("three aborts arrive", participants.aborts, "participant"),
@@ -137,6 +137,7 @@ TWO_PHASE_COMMIT = (
             unit_test(
                 "retries and duplicate replies", coordinators.ignores_duplicates, "coordinator"
             ),
+            unit_test("one Worked arrives twice", coordinators.counts_work_once, "coordinator"),
             "two transactions use one ID (1 ms apart, amount 20)",
             "a client uses a transaction ID that was never issued",
         ],

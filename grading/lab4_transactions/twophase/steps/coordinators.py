@@ -112,7 +112,14 @@ def commits(solution: Solution) -> None:
     )
     since = len(node.effects)
     node.expect_decision(m.Vote(txn, "yes"), "commit", "After the last yes vote, it must commit.")
+    expect(
+        node.probed("open"),
+        [txn],
+        "probe() lists the wrong transactions as open. It must list a commit until every Ack has arrived.",
+    )
     node.acknowledge(txn)
+    node.wait_until(lambda: not node.probed("open"))
+    expect(node.probed("open"), [], "probe() still lists a commit as open after its last Ack.")
     outcome = node.wait_for(m.Outcome, txn, "The client must get the outcome of its transaction.")
     for kind in (m.Decision, m.Outcome):
         node.require_sync_before(kind, since, "a commit record")
@@ -176,6 +183,21 @@ def ignores_duplicates(solution: Solution) -> None:
         node.acknowledge(txn)
     node.expect_outcome(
         retry, "committed", "A retry of a committed transaction must get its Outcome again."
+    )
+
+
+def counts_work_once(solution: Solution) -> None:
+    node = CoordinatorBench(solution, replying=0)
+    txn = node.new_id()
+    node.request(m.Execute(txn, TRANSFER), "ap1", m.Work)
+    for _ in range(2):
+        node.deliver(m.Worked(txn, LIVES["rm1"], (m.Seen("rm1/a", 100, None),)), "rm1")
+    require(
+        not node.said(m.Prepare),
+        "The coordinator sent Prepare before rm2 had replied Worked. "
+        "It must count each participant's Worked only once.",
+        "no Prepare yet",
+        "Prepare",
     )
 
 
