@@ -1,11 +1,11 @@
-"""The in-memory log of a Raft server, whose first entries may have been replaced by a snapshot.
+"""The in-memory log of a Raft server. This provided class translates log indexes, from 1, into list positions.
 
-This provided class translates log indexes into list positions. For example::
+The rules for accepting, truncating and committing entries belong in replication.py.
+
+Until the last steps of part D2, ``base_index`` is 0. A snapshot can then replace the first entries::
 
     index   1  2  3  4 | 5  6  7       base_index is 4 and last_index is 7
             snapshot   | entries       entry_at(6) returns entries[1]
-
-The rules for accepting, truncating and committing entries belong in replication.py.
 """
 
 from __future__ import annotations

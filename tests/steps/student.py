@@ -31,6 +31,7 @@ from distlab.grade.solution import (
     solutions_folder,
 )
 from distlab.grader.engine.step_checks import StepChecks
+from distlab.grader.reports.result import first_open
 from tests.half_finished import with_prerequisites
 
 ROOT = root()
@@ -169,12 +170,12 @@ class Student:
         before = self._size()
         self.extend_through(number)
         self.written.update(self.part.steps[number - 1].writes)
-        while helper := self._missing_helper((results := self.check(number))[-1]):
+        while helper := self._missing_helper(first_open(results := self.check(number))):
             self.written.add(helper)
         return self._size() - before, results
 
     def _missing_helper(self, result):
-        if result.state is State.NOT_STARTED and result.failure:
+        if result and result.state is State.NOT_STARTED and result.failure:
             frame = result.failure.broken.problem.frames[-1]
             if module := self.modules.get(Path(frame.file).stem):
                 for name in module.helpers - self.written:

@@ -153,6 +153,18 @@ def follows(solution: Solution) -> None:
         _require_silence(server, start, "a heartbeat from its leader")
 
 
+def drops_an_old_acknowledgement(solution: Solution) -> None:
+    server = Server(solution, q.PreVote, q.RequestVote)
+    server.deliver(q.VoteReply(2, False), "s3")
+    server.wait_until(lambda: server.said(q.AppendEntries), "Server s1 did not become the leader.")
+    server.deliver(q.AppendReply(1, True, server.status.last_index), "s2")
+    expect(
+        server.status.commit,
+        0,
+        "The leader of term 3 has the wrong commit index after an AppendReply of term 1, which it must drop.",
+    )
+
+
 def answers_pre_votes(solution: Solution) -> None:
     server = Server(solution)
     server.deliver(q.AppendEntries(1, 0, 0, (q.Entry(1),), 0), "s2")

@@ -128,6 +128,31 @@ def stores_and_applies(solution: Solution) -> None:
     expect(server.status.last_index, 3, why)
 
 
+def commits_only_matching_entries(solution: Solution) -> None:
+    server = Server(solution)
+    server.deliver(q.AppendEntries(1, 0, 0, (q.Entry(1),) * 3, 0), "s2")
+    server.deliver(q.AppendEntries(2, 1, 1, (), 3), "s3")
+    require(
+        server.status.commit <= 1,
+        "The follower committed entries that may differ from those of its new leader. "
+        "Its commit index must follow the leader's only up to the reply's match.",
+        "a commit index of at most 1",
+        f"a commit index of {server.status.commit}",
+    )
+
+
+def keeps_sending_heartbeats(solution: Solution) -> None:
+    server = Server(solution, q.PreVote, q.RequestVote, q.AppendEntries)
+    server.wait_until(lambda: server.said(q.AppendEntries), "The leader sent no AppendEntries.")
+    server.advance(MS)
+    for _ in range(2):  # ends before the first QuorumCheck, which would hide the cause
+        require(
+            sent(server.advance(2 * server.config.heartbeat), q.AppendEntries, to="s2"),
+            "The idle leader stopped sending heartbeats. It must set the Heartbeat timer when it "
+            "begins to lead, and again whenever that timer fires.",
+        )
+
+
 def serves_alone(solution: Solution) -> None:
     server = Server(solution, members=MEMBERS[:1])
     server.wait_until(

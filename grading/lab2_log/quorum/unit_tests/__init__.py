@@ -255,8 +255,8 @@ def quorum_check_is_configured(solution: Solution) -> None:
     leader.advance(250 * MS)
     require(
         leader.node.probe().role != "leader",
-        "Server s1 was still the leader 250 ms after its followers stopped replying. It must step down "
-        "within two checks, which are config.election[1] apart: 60 ms in this test.",
+        "Server s1 was still the leader 250 ms after its followers stopped replying. Such a leader can commit "
+        "nothing, so it must step down within two maximum election timeouts, of 60 ms each in this test.",
         "s1 as follower",
         "s1 as leader",
     )

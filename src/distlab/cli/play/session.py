@@ -24,6 +24,7 @@ from distlab.cli.play.undeclared import observed_model
 from distlab.cli.play.view import Json, View
 from distlab.cli.play.whole_run import WholeRun, verdict_of
 from distlab.core.errors import DistlabError, ScenarioError, headline
+from distlab.course.teaching.steps import promises_ahead
 from distlab.grade.lab import Lab
 from distlab.grade.limits.cpu_limit import Stuck
 from distlab.grade.limits.garbage import uncollected
@@ -35,6 +36,7 @@ from distlab.grade.runs.allowed import example_calls
 from distlab.grade.runs.perform import problem_of
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution, load_solution
+from distlab.grader.engine.waiting import Waiting
 from distlab.grader.failures import counterexample
 from distlab.grader.failures.story import narrator_of
 from distlab.trace.picture import Illustrator
@@ -96,7 +98,11 @@ class Session:
         self._title = f"{lab.name_of(part)}: {part.title}"
         known = {p.code: p for each in (*lab.parts, part) for p in each.promises if p.judge}
         promises = [known[code] for code in scene.promises] if scene else part.promises
-        self._promises = [promise for promise in promises if promise.judge]
+        promises = Waiting(lab, part, self._solution, promises).graded
+        ahead = promises_ahead(part, self._solution)
+        self._promises = [each for each in promises if each.judge and each.code not in ahead]
+        self._ahead = {each.code: each for each in promises if each.judge and each.code in ahead}
+        """The promises of later steps, which are shown only for a failure of theirs."""
         self._examples = [each.scenario for each in part.schedules if not each.is_exact]
         if part.generate is not None:
             self._examples += [part.generate(Random(seed)) for seed in range(SAMPLES)]
@@ -290,6 +296,8 @@ class Session:
 
     def _failure(self, scenario: Scenario, code: str) -> tuple[int, str]:
         """Return the time of the step that the report marks, and why the promise is broken, if it is."""
+        if code in self._ahead:
+            self._promises, self._whole = [*self._promises, self._ahead.pop(code)], None
         whole = self._whole_run(scenario)
         if whole.performance.problem is not None:
             return self._find(scenario, sys.maxsize, lambda run: run.time), ""

@@ -223,8 +223,9 @@ def _chosen(
     if promise:
         return named[0], part or (results[0][1] if results else "")
     if results:
+        listed = ", ".join(dict.fromkeys(result.code for result, _ in results))
         usage(
-            f"all promises of {lab.name} with hints are kept; name a FUNCTION=, or a PROMISE=: {', '.join(codes)}"
+            f"all promises of {lab.name} with hints are kept so far; name a FUNCTION=, or a PROMISE=: {listed}"
         )
     begin = (p.code for of in lab.parts if of.code.startswith(part) for p in of.promises)
     return next((code for code in begin if code in codes), codes[0]), part

@@ -173,9 +173,10 @@ class Standing:
             results = results_of(assignment, self.report)
             if not results.parts:
                 continue
-            text = f"{assignment.id}: {points_of(results)}"
-            if len(results.parts) < len(assignment.parts):
-                text += f" in {', '.join(part.code for part in results.parts)}"
+            is_partial = len(results.parts) < len(assignment.parts)
+            where = f" in {', '.join(part.code for part in results.parts)}" * is_partial
+            text = f"{assignment.id}: {points_of(results, where)}"
+            if is_partial:
                 text += (
                     " (not released yet, so the points may change)"
                     if assignment.total is None

@@ -67,7 +67,7 @@ class StepList:
             which = f"LAB={self.lab.argument} PART={self.part.code.lower()}"
             commands = [("hint", f"make hint {which}"), ("read", f"docs/{current.page}")]
             if current.motive and (run := current.motive.counterexample):
-                commands[:0] = [("why", f"make replay ID={run}"), ("watch", f"make play ID={run}")]
+                commands.insert(0, ("why", f"make replay ID={run}"))
             if not (current.unwritten or current.failure or current.unseen):
                 text = "If you have done that already, see why its check fails."
                 lines += map(styled, wrapped(text, width, _INDENT, _INDENT))
@@ -106,7 +106,7 @@ def advice(
     if replacement and step.state in (State.NOT_STARTED, State.CRASHED):
         number = [one.section for one in part.steps].index(replacement) + 1
         if all(other.number != number for other in failed):
-            yield f"If your design differs, go on: step {number} replaces this check."
+            yield f"If your design has other functions, go on: step {number} checks what they do."
 
 
 def _task(lab: Lab, part: Part, step: StepResult) -> Iterator[str]:

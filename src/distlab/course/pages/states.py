@@ -119,10 +119,10 @@ def how_looked(promise: PromiseResult) -> str:
     return plural(promise.runs, "run")
 
 
-def points_of(graded: LabResult | PartResult) -> str:
+def points_of(graded: LabResult | PartResult, where: str = "") -> str:
     """Return the points, such as ``18/18 points, 12 not graded yet``. Those of later weeks are not lost."""
     later = sum(promise.points for promise in with_state(graded, State.NOT_GRADED))
-    points = f"{graded.earned}/{graded.points - later} points"
+    points = f"{graded.earned}/{graded.points - later} points{where}"
     return f"{points}, {later} {State.NOT_GRADED}" if later else points
 
 

@@ -15,6 +15,8 @@ from __future__ import annotations
 
 import tomllib
 from collections.abc import Sequence
+from contextlib import suppress
+from itertools import pairwise
 from pathlib import Path
 from typing import Annotated
 
@@ -22,6 +24,7 @@ import msgspec
 from msgspec import Meta, Struct
 
 from distlab.core.errors import ScenarioError
+from distlab.grade.lab import Part, Solution
 from distlab.grade.project.layout import grading_folder, root
 from distlab.grade.project.placeholders import placeholders
 from distlab.grader.reports.result import PromiseResult, State
@@ -106,6 +109,16 @@ def unwritten(stubs: Sequence[Stub]) -> list[Stub]:
     files = dict.fromkeys(stub.file for stub in stubs)
     names = {file: unwritten_functions(root() / file) for file in files}
     return [stub for stub in stubs if stub.name in names[stub.file]]
+
+
+def promises_ahead(part: Part, solution: Solution) -> set[str]:
+    """Return the promises that the student need not keep yet, because the step that earns them is unwritten."""
+    stubs: set[str] = set()
+    for module in part.modules if solution.name == "own" else ():
+        with suppress(SyntaxError):
+            stubs |= unwritten_functions(solution.source_of(module))
+    earners = {code: later for step, later in pairwise(part.steps) for code in step.not_yet}
+    return {code for code, step in earners.items() if stubs.intersection(step.writes)}
 
 
 def reached_by(promise: PromiseResult, stubs: Sequence[Stub]) -> Stub | None:
