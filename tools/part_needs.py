@@ -4,7 +4,7 @@ A part is graded with only its own solution blocks filled in. Whenever the gradi
 another part, that part is filled in too. If the verdicts still differ from those of the whole reference, every
 part is filled in, and then each one that makes no difference is removed again. Finally, the later parts are
 replaced by their fakes in ``grading/LAB/fakes/``, as far as that changes no verdict. For each later part, the
-promises and steps that do not pass with its fakes or stubs are listed.
+checks that must not run with its fakes or stubs are listed. Those that merely stop at a stub may run.
 
     python -m tools.part_needs [--check] [--outdated] [--runs N] [--part CODE] [LAB ...]
 """
@@ -16,6 +16,7 @@ from collections.abc import Collection
 from contextlib import closing
 from functools import cache
 from pathlib import Path
+from types import CodeType
 from unittest import mock
 
 import click
@@ -24,7 +25,7 @@ import msgspec
 from distlab.core.overlay import overlay
 from distlab.course.assignments.loading import load_lab
 from distlab.course.publish.skeleton import Style, derive
-from distlab.grade.lab import Lab, Part
+from distlab.grade.lab import Lab, Part, Step
 from distlab.grade.loading.needs import Needs, fake_of, measured_needs, needs_of
 from distlab.grade.loading.withholding import Withholding
 from distlab.grade.problems import SETTLED
@@ -34,11 +35,13 @@ from distlab.grade.solution import Solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.processes.runner import parts_of
-from distlab.grader.reports.result import PartResult, State, StepResult
+from distlab.grader.reports.result import PartResult, PromiseResult, State, StepResult
+from distlab.grader.reports.sources import Source, read_label
 from distlab.grader.sandbox.copies import Copy
 
 _PLACEHOLDER = re.compile(r'(raise NotImplementedError\()"\d*([A-Z]\d?)"\)')
 _REACHED = re.compile(r"placeholder of (\w+)")
+_HARMLESS = (*SETTLED, State.NOT_STARTED)
 
 
 def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
@@ -81,7 +84,7 @@ def measure(lab: Lab, part: Part, runs: int | None) -> Needs:
 def measure_waits(
     lab: Lab, part: Part, runs: int | None, needs: Needs
 ) -> dict[str, tuple[str, ...]]:
-    """Return what cannot be graded in the absence of each later part. The ``faked`` parts are absent too."""
+    """Return the checks that must not run in the absence of each later part. The ``faked`` parts are absent too."""
     codes = [each.code for each in lab.parts]
     solved = {part.code, *needs.parts}
     later = [code for code in needs.required if codes.index(code) > codes.index(part.code)]
@@ -96,19 +99,36 @@ def measure_waits(
 def _failing(
     lab: Lab, part: Part, runs: int | None, solved: Collection[str], absent: Collection[str]
 ) -> tuple[str, ...]:
-    """Return the promises and steps that fail. Crashed runs also cost the unit tests' points, so they go first."""
+    """Return the judges, unit tests, situations and steps that do not accept our solution, other than by stopping at a stub."""
     failing: list[str] = []
     while True:
-        result = grade(lab, part, runs, solved, faked=absent, waiting=failing, has_steps=True)
-        lost = {each.code for each in result.promises if each.state not in SETTLED}
-        if not lost:
+        result = grade(lab, part, runs, solved, faked=absent, waiting=failing)
+        found = [name for each in result.promises for name in _culprits(part, each, failing)]
+        if not found:
             break
-        failing += [p.code for p in part.promises if p.code in lost and p.judge] or lost
+        if set(found) <= set(failing):
+            raise click.ClickException(f"{lab.name_of(part)} fails even without {failing}")
+        failing += found
+    result = grade(lab, part, 0, solved, faked=absent, waiting=failing, has_steps=True)
     steps = zip(part.steps, result.steps or (), strict=True)
     return (
-        *(promise.code for promise in part.promises if promise.code in failing),
-        *(step.section for step, found in steps if found.state not in SETTLED),
+        *dict.fromkeys(failing),
+        *(step.section for step, found in steps if found.state not in _HARMLESS),
     )
+
+
+def _culprits(part: Part, result: PromiseResult, failing: Collection[str]) -> list[str]:
+    """Return the checks that must not run because of this result."""
+    promise = next(each for each in part.promises if each.code == result.code)
+    broken = result.broken
+    if broken and broken.found_in is Source.UNIT_TEST:
+        return [] if result.state in _HARMLESS else [promise.code, read_label(broken.found)[1]]
+    # If most runs crash, they also cost the points of a promise that has only unit tests.
+    if broken and (not promise.judge or (promise.code in failing and result.state not in _HARMLESS)):
+        return [each.code for each in part.promises if each.judge]
+    if result.state is State.UNKNOWN and {*result.unseen} <= {one.name for one in promise.needs}:
+        return list(result.unseen) or [promise.code]
+    return [] if result.state in _HARMLESS else [promise.code]
 
 
 def is_outdated(lab: Lab, part: Part) -> bool:
@@ -135,8 +155,8 @@ def grade(
 ) -> PartResult:
     """Grade the reference with only the blocks of ``solved`` filled in, and with the fakes of ``faked``.
 
-    The blocks of part ``cut`` are left out of the modules that also have blocks of another part. The promises in
-    ``waiting`` are not graded.
+    The blocks of part ``cut`` are left out of the modules that also have blocks of another part. The checks in
+    ``waiting`` do not run.
     """
     given = root() / "grading" / lab.name / "given"
     fakes = (fake_of(root(), lab, m) for code in faked for m in lab.part(code).modules)
@@ -165,10 +185,28 @@ def grade(
 
 def _each_step(part: Part, checks: StepChecks) -> tuple[StepResult, ...]:
     """Check every step, although a student's report leaves out those after a failed run."""
-    return tuple(
-        StepResult(number, step.title, State.FAILED if checks.first_failure(step) else State.PASSED)
-        for number, step in enumerate(part.steps, 1)
-    )
+    results: list[StepResult] = []
+    earlier: set[str] = set()
+    for number, step in enumerate(part.steps, 1):
+        state = _state_of(step, checks, set(step.writes) - earlier)
+        results.append(StepResult(number, step.title, state))
+        earlier.update(step.writes)
+    return tuple(results)
+
+
+def _state_of(step: Step, checks: StepChecks, new: set[str]) -> State:
+    """A step is unknown if its checks call none of its ``new`` functions, because it would pass unwritten."""
+    called: set[CodeType] = set()
+    before = sys.getprofile()
+    sys.setprofile(lambda frame, event, argument: called.add(frame.f_code))
+    try:
+        failure = checks.first_failure(step)
+    finally:
+        sys.setprofile(before)
+    if failure:
+        return failure[0].state
+    names = {f"{Path(code.co_filename).stem}.{code.co_qualname}" for code in called}
+    return State.UNKNOWN if new and new.isdisjoint(names) else State.PASSED
 
 
 def _parts_by_module(lab: Lab) -> dict[Path, set[str]]:

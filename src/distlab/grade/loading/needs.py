@@ -22,7 +22,10 @@ class Needs(Struct, frozen=True, omit_defaults=True):
     helpers: tuple[str, ...] = ()
     """Only in files of earlier releases: those of ``parts`` whose helpers the reference calls from another part."""
     waits: dict[str, tuple[str, ...]] = {}
-    """For a later part: the promises (by code) and steps (by section) that cannot pass with its stubs or fakes."""
+    """For a later part: what cannot be checked with its stubs or fakes.
+
+    A promise's code stands for its judge, a name for a unit test or a situation, and a section for a step.
+    """
 
     @property
     def required(self) -> tuple[str, ...]:

@@ -8,19 +8,20 @@ check is *not graded yet* (:mod:`.needs`).
 from __future__ import annotations
 
 from collections.abc import Iterable
+from functools import cached_property
 from itertools import takewhile
 from pathlib import Path
 
 from distlab.core.errors import DistlabError
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.needs import fake_of, needs_of
+from distlab.grade.loading.required_modules import unwritten
 from distlab.grade.project.layout import (
     NoSuchThing,
     is_displaced,
     root,
 )
 from distlab.grade.project.released import Embargo, read_released, withheld_parts
-from distlab.grade.project.stubs import parts_with_stubs
 
 
 def latest(embargoes: Iterable[Embargo | None]) -> Embargo | None:
@@ -114,7 +115,7 @@ class Withholding:
         return [each for each in reversed(needed) if not self.is_written(each)]
 
     def waiting(self, part: Part) -> dict[str, tuple[str, ...]]:
-        """Return the :meth:`awaited` parts' names for each promise and step that cannot be graded without them."""
+        """Return the :meth:`awaited` parts' names for each check that must not run without them."""
         found: dict[str, tuple[str, ...]] = {}
         for later in self.awaited(part):
             for name in needs_of(self._project, self._lab, part).waits.get(later.code, ()):
@@ -135,10 +136,12 @@ class Withholding:
         return [other for other in self.required(part) if not self.is_written(other)]
 
     def is_written(self, part: Part) -> bool:
-        """Return whether the student's files of this part exist, and have none of its placeholders."""
-        files = (self._project / "labs" / self._lab.name / f"{m}.py" for m in part.modules)
-        stubs = [parts_with_stubs(file) for file in files if file.is_file()]
-        return bool(stubs) and all(part.code not in codes for codes in stubs)
+        """Return whether the modules that the student's design uses have none of this part's stubs."""
+        return part.code not in self._unwritten
+
+    @cached_property
+    def _unwritten(self) -> set[str]:
+        return {part.code for part in unwritten(self._lab)}
 
 
 class Withheld(NoSuchThing):

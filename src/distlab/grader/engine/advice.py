@@ -25,9 +25,10 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
         return result
     if (fakes := held.fakes(part, is_own=True)) and not result.is_not_started:
         files = ", ".join(f"{module}.py" for module in fakes)
+        later = ", ".join(lab.name_of(p) for p in held.awaited(part) if held.fakes_of([p]))
         warning = (
-            f"Simple fakes replaced {files}, because you have not written all of them yet. "
-            "The final grading uses complete implementations, which can expose more bugs."
+            f"Simple fakes replace {files} until you have written {later}. "
+            "The final grading uses real code, which can expose more bugs."
         )
         result = replace(result, warnings=(*result.warnings, warning))
     missing = held.to_write_first(part)
@@ -52,6 +53,8 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
         return replace(promise, broken=replace(broken, reason=advice, problem=problem))
 
     promises = tuple(map(advised, result.promises))
+    if promises == result.promises and not is_earlier:  # no test has stopped in a later part
+        return result
     return replace(result, promises=promises, warnings=(*result.warnings, advice))
 
 
