@@ -124,7 +124,9 @@ def _culprits(part: Part, result: PromiseResult, failing: Collection[str]) -> li
     if broken and broken.found_in is Source.UNIT_TEST:
         return [] if result.state in _HARMLESS else [promise.code, read_label(broken.found)[1]]
     # If most runs crash, they also cost the points of a promise that has only unit tests.
-    if broken and (not promise.judge or (promise.code in failing and result.state not in _HARMLESS)):
+    if broken and (
+        not promise.judge or (promise.code in failing and result.state not in _HARMLESS)
+    ):
         return [each.code for each in part.promises if each.judge]
     if result.state is State.UNKNOWN and {*result.unseen} <= {one.name for one in promise.needs}:
         return list(result.unseen) or [promise.code]

@@ -109,7 +109,7 @@ def _of_part(
         sharing = [lab.name_of(each) for each in assigned if set(each.modules) & set(other.modules)]
         if owner is assignment:
             if lab.parts.index(other) > lab.parts.index(part):
-                text = f"part {name} can only be graded completely after part {needed} is written."
+                text = f"some or all promises of part {name} are not graded until part {needed} is written."
                 yield Dependency(assignment.id, name, needed, False, f"In {assignment.id}, {text}")
             continue
         if owner is not None:

@@ -39,7 +39,8 @@ PUBLISHED = "solutions"
 _NOTE = """\
 !!! note "This release does not contain our solutions of {}"
     Where this page says that the grader uses our implementation of one of these parts, it uses yours, or a simple
-    fake of a later part. `SOLUTION=reference` and the known bugs become available with the published solutions.
+    fake of a later part. What a fake cannot check is *not graded yet*. `SOLUTION=reference` and the known bugs become
+    available with the published solutions.
 """
 _PART_OF_BUG = re.compile(r'(?:\bMutants\(|\bpart=)"(\w+)"')
 
@@ -182,7 +183,8 @@ class Edition:
             held = self._of(lab)
             for page in {handout_of(lab.number, part) for part in lab.parts if held.withheld}:
                 order = [
-                    f"    - Part {lab.name_of(part)} needs your code for {', '.join(needed)}.\n"
+                    f"    - Part {lab.name_of(part)} needs your code for {', '.join(needed)}"
+                    " to earn all its points.\n"
                     for part in lab.parts
                     if handout_of(lab.number, part) == page
                     and (needed := [lab.name_of(each) for each in held.required(part)])
