@@ -99,7 +99,7 @@ def measure_waits(
 def _failing(
     lab: Lab, part: Part, runs: int | None, solved: Collection[str], absent: Collection[str]
 ) -> tuple[str, ...]:
-    """Return the judges, unit tests, situations and steps that do not accept our solution, other than by stopping at a stub."""
+    """Return the names for ``Needs.waits``: what our solution does not pass, unless it only stops at a stub."""
     failing: list[str] = []
     while True:
         result = grade(lab, part, runs, solved, faked=absent, waiting=failing)

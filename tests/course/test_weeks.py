@@ -15,7 +15,7 @@ from distlab.course.assignments.model import names_that_select
 from distlab.course.assignments.plan import PLANS, plan_text
 from distlab.course.publish.answers import recorded_answers
 from distlab.course.publish.edition import Edition
-from distlab.course.publish.release import release_tree
+from distlab.course.publish.release import leaks, release_tree
 from distlab.course.publish.skeleton import derive
 from distlab.grade.loading.needs import fake_of, needs_of
 from distlab.grade.loading.withholding import Withholding
@@ -163,3 +163,10 @@ def test_a_fake_earns_nothing_as_the_solution_of_its_part(name: str) -> None:
     assert any(fake_of(PROJECT, lab, module).exists() for module in part.modules)
     solved = needs_of(PROJECT, lab, part).parts
     assert part_needs.grade(lab, part, size(0, None), solved, faked=[part.code]).earned == 0
+
+
+def test_no_fake_has_a_line_of_a_solution() -> None:
+    """A release would pack such a fake, and the sandbox cannot read that pack."""
+    files = PROJECT.glob("grading/*/fakes/*.py")
+    tree = {file.relative_to(PROJECT).as_posix(): file.read_bytes() for file in files}
+    assert list(map(str, leaks(PROJECT, tree))) == []
