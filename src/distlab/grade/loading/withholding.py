@@ -108,7 +108,7 @@ class Withholding:
         return self.fakes_of([*(self.awaited(part) if is_own else ()), *faked])
 
     def awaited(self, part: Part) -> list[Part]:
-        """Return the later parts that the grading of ``part`` runs, and for which nobody's code is there."""
+        """Return the later parts that the grading of ``part`` runs, which are withheld and not written yet."""
         codes = needs_of(self._project, self._lab, part).parts if self.withheld else ()
         later = takewhile(lambda each: each.code != part.code, reversed(self._lab.parts))
         needed = [each for each in later if each.code in codes and each.code in self.withheld]
