@@ -19,13 +19,15 @@ from distlab.course.publish.release import leaks, release_tree
 from distlab.course.publish.skeleton import derive
 from distlab.grade.loading.needs import fake_of, needs_of
 from distlab.grade.loading.withholding import Withholding
-from distlab.grade.problems import SETTLED, State
+from distlab.grade.problems import ACCEPTED, SETTLED, State
 from distlab.grade.project.released import FILE
 from distlab.grade.solution import lab_names, load_lab
 from distlab.grader.reports.exports import from_json
 from tests.command_line import run_distlab
 from tests.course.test_release import PROJECT, lay_out
+from tests.course.test_withheld_solutions import edition_of as edition_withholding
 from tests.sizes import size
+from tests.steps.student import Student
 from tools import part_needs
 
 BEFORE_LATER_CODE = ("1A", "1B", "2B", "2D1", "5D1", "7A")
@@ -33,6 +35,8 @@ BEFORE_LATER_CODE = ("1A", "1B", "2B", "2D1", "5D1", "7A")
 
 WAITING = {
     "1A": {"MR-S1", "MR-S6", "MR-S7"},
+    "2D1": {"RF-S4", "RF-L1"},
+    "2D2": {"step-compacted", "step-delegate"},
     "5D1": {"CP-S1", "step-restore"},
     "7A": {"RY-C6"},
 }
@@ -157,7 +161,26 @@ def test_a_bug_fails_a_promise_whose_runs_wait(tmp_path: Path) -> None:
     assert (states["MR-S6"], states["MR-S7"]) == (State.FAILED, State.NOT_GRADED)
 
 
-@pytest.mark.parametrize("name", ["1C", "2C", "5D2", "7B"])
+@pytest.mark.parametrize("name", size(["2D1"], ["1B", "2B", "2D1", "2D2", "2D3", "3A", "5D1"]))
+def test_fakes_let_no_step_pass_on_the_previous_steps_program(name: str, tmp_path: Path) -> None:
+    lab, part = parts()[name]
+    earlier = [lab.name_of(each) for each in lab.parts[: lab.parts.index(part)]]
+    needs = needs_of(PROJECT, lab, part)
+    fakes = [code for code in needs.parts if code in {*needs.faked, *needs.waits}]
+    withheld = " ".join([name, *(lab.name_of(lab.part(code)) for code in fakes)])
+    lay_out_withheld_solutions(edition_withholding(withheld), tmp_path)
+    fill_in(tmp_path, set(earlier) & needed_by(name))
+    student = Student(tmp_path, name)
+    for number, step in enumerate(part.steps, 1):
+        if step.writes:
+            student.extend_through(number - 1)
+            assert student.check_alone(number).state not in ACCEPTED, step.title
+        student.extend_through(number)
+        student.write_steps(number)
+        assert student.check_alone(number).state in SETTLED, step.title
+
+
+@pytest.mark.parametrize("name", ["1C", "2C", "2D2", "5D2", "7B"])
 def test_a_fake_earns_nothing_as_the_solution_of_its_part(name: str) -> None:
     lab, part = parts()[name]
     assert any(fake_of(PROJECT, lab, module).exists() for module in part.modules)

@@ -279,7 +279,7 @@ def test_published_solutions_replace_the_students_and_fakes_replace_later_parts(
         tmp_path, *["grade", "--promise", "RPC-S3", "--solution", "mutant:no-table"], code=1
     )
     install(tmp_path, "lab2_log", "election", "replication", "machine")
-    assert "Simple fakes replace" in said(tmp_path, "grade", "--part", "2d1", "--runs", "1")
+    assert "the tests use simple fakes" in said(tmp_path, "grade", "--part", "2d1", "--runs", "1")
 
 
 # -- the dependencies between parts -----------------------------------------------------------------------------------

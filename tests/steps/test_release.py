@@ -51,14 +51,16 @@ def test_all_steps_pass_once_the_files_that_they_ask_for_are_written(release, tm
         done = run_distlab(student.project, "grade", f"--part={name}", "--runs=1")
         report = " ".join(done.stdout.split())
         assert not re.search("FAIL|CRASH|bug in distlab", report), report
-        if f"of {count} steps" not in report:
+        needed = re.search(r"(?:also needs|now, write) .+? in labs/\w+/(\w+\.py)", report)
+        if not needed:
+            assert f"of {count} steps" not in report, report
             break
-        file = re.search(r"also needs .+? in labs/\w+/(\w+\.py)", report)[1]
+        file = needed[1]
         assert file not in written
         written.add(file)
         (student.folder / file).write_text(without_markers((student.reference / file).read_text()))
     student.written.clear()
     student.write_steps(1)
     student.save()
-    assert re.search(r"ok +1 ", output_of(student.project, "grade", f"--part={name}", code=1))
+    assert re.search(r"(ok|later) +1 ", output_of(student.project, "grade", f"--part={name}", code=1))
     assert f"{name}, step" in output_of(student.project, "hint")

@@ -44,12 +44,11 @@ from distlab.grade.solution import load_solution
 from distlab.grader.engine import replay as replaying
 from distlab.grader.engine.grading import Grading, Progress
 from distlab.grader.engine.partial_checks import results_so_far
-from distlab.grader.engine.step_checks import StepChecks
+from distlab.grader.engine.step_checks import StepChecks, with_step_results
 from distlab.grader.failures import counterexample
 from distlab.grader.failures.counterexample import Counterexample
 from distlab.grader.failures.explain import Explainer
 from distlab.grader.lints.lint import lint
-from distlab.grader.processes.step_runner import with_step_results
 from distlab.grader.reports.result import PartResult
 from distlab.trace.files import read
 from distlab.trace.story import Story, story_of

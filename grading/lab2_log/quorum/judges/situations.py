@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from distlab.grade.lab import Run
 from grading.lab2_log.quorum.facts import facts
+from grading.lab2_log.quorum.judges import restarts
 from labs.lab2_log.quorum import (
     AddServer,
     AppendReply,
@@ -95,6 +96,11 @@ def snapshot_was_sent(run: Run) -> bool:
 def snapshot_was_taken(run: Run) -> bool:
     """Return whether a server, rather than a mock peer, sent a snapshot."""
     return any(run.cluster.role(e.node) == "server" for e in run.trace.sent(InstallSnapshot))
+
+
+def snapshot_was_loaded(run: Run) -> bool:
+    """Return whether a server restarted with a log that lacks its first entries."""
+    return any(status.kept < status.last_index for status in restarts.statuses(run).values())
 
 
 def read_under_change(run: Run) -> bool:

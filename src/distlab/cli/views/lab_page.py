@@ -82,7 +82,7 @@ class PartPage:
         if part.shows_only_steps and not part.step_failures:
             word, style = "begun", ""
         elif part.is_settled and not broken(part.together or part):
-            word, style = WORDS[State.PASSED]
+            word, style = WORDS[State.PASSED if is_done(part) else State.NOT_GRADED]
         elif failures := broken(part) or part.step_failures or broken(part.together or part):
             word, style = WORDS[failures[0].state]
         else:
@@ -129,7 +129,8 @@ class PartPage:
         for why, later in groupby(with_state(part, State.NOT_GRADED), why_unknown):
             codes = ", ".join(promise.code for promise in later)
             lines += _row(*WORDS[State.NOT_GRADED], f"{codes}: {why}", width)
-        return lines if broken(part) else [*lines, *self._troubles(width)]
+        is_explained = broken(part) or with_state(part, State.NOT_GRADED)
+        return lines if is_explained else [*lines, *self._troubles(width)]
 
     def _each_promise(self, width: int) -> list[Text]:
         rows = [line for promise in self.part.promises for line in promise_lines(promise, width)]

@@ -60,6 +60,8 @@ class StepList:
             if waiting and step is waiting[-1]:
                 later = sorted({name for each in waiting for name in each.unseen or ()})
                 text = f"Follow the handout, but this is {why_not_graded(later)}."
+                for stub in [stub for each in waiting for stub in each.unwritten][:1]:
+                    text += f" To check it now, write {stub.function} in {stub.file}:{stub.line}."
                 lines += (styled(line, "dim") for line in wrapped(text, width, _INDENT, _INDENT))
         if current is None:
             return lines

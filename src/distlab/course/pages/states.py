@@ -115,7 +115,7 @@ def how_looked(promise: PromiseResult) -> str:
     if promise.state is State.UNKNOWN:
         return "not tested"
     if promise.state in (State.NOT_STARTED, State.NOT_GRADED):
-        return promise.state.value
+        return "not started" if promise.state is State.NOT_STARTED else "later"
     return plural(promise.runs, "run")
 
 
@@ -123,6 +123,8 @@ def points_of(graded: LabResult | PartResult, where: str = "") -> str:
     """Return the points, such as ``18/18 points, 12 not graded yet``. Those of later weeks are not lost."""
     later = sum(promise.points for promise in with_state(graded, State.NOT_GRADED))
     points = f"{graded.earned}/{graded.points - later} points{where}"
+    if later and later == graded.points:
+        return f"{later} points{where} {State.NOT_GRADED}"
     return f"{points}, {later} {State.NOT_GRADED}" if later else points
 
 

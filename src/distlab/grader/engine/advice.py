@@ -23,11 +23,10 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
     held = withholding(lab)
     if not held.withheld or not result.promises:
         return result
-    if (fakes := held.fakes(part, is_own=True)) and not result.is_not_started:
-        files = ", ".join(f"{module}.py" for module in fakes)
+    if held.fakes(part, is_own=True) and not result.is_not_started:
         later = ", ".join(lab.name_of(p) for p in held.awaited(part) if held.fakes_of([p]))
         warning = (
-            f"Simple fakes replace {files} until you have written {later}. "
+            f"Until you have written {later}, the tests use simple fakes. "
             "The final grading uses real code, which can expose more bugs."
         )
         result = replace(result, warnings=(*result.warnings, warning))

@@ -8,7 +8,7 @@ A step passes only if its situations arose, because code that never compacts its
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Sequence
 from contextlib import closing, suppress
 from pathlib import Path
 
@@ -16,7 +16,7 @@ from msgspec import UNSET, UnsetType
 from msgspec.structs import replace
 
 from distlab.grade.lab import Lab, Part, Promise, Schedule, Step, UnitTest
-from distlab.grade.problems import NO_ANSWER, OTHER_DESIGN, SETTLED
+from distlab.grade.problems import ACCEPTED, NO_ANSWER, OTHER_DESIGN, SETTLED
 from distlab.grade.project.placeholders import placeholders
 from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import Solution
@@ -25,7 +25,15 @@ from distlab.grader.engine.findings import Findings
 from distlab.grader.engine.judging import Judging
 from distlab.grader.engine.waiting import Waiting
 from distlab.grader.failures.explain import Explainer, Found
-from distlab.grader.reports.result import STEP_CODE, Break, Frame, PromiseResult, State, StepResult
+from distlab.grader.reports.result import (
+    STEP_CODE,
+    Break,
+    Frame,
+    PartResult,
+    PromiseResult,
+    State,
+    StepResult,
+)
 from distlab.grader.reports.sources import Source, label
 from distlab.grader.stages.stage import Subject, Trial
 
@@ -42,6 +50,13 @@ def with_step_promises(part: Part) -> Part:
             Promise(f"{STEP_CODE}{number}", step.title, 0, step.section, unit_tests=own)
         )
     return replace(part, promises=promises)
+
+
+def with_step_results(result: PartResult, steps: Sequence[StepResult]) -> PartResult:
+    """A finished part keeps its steps only if one of them does not pass."""
+    if result.promises and result.is_passed and all(step.state in ACCEPTED for step in steps):
+        return result
+    return replace(result, steps=tuple(steps))
 
 
 class StepChecks:
@@ -79,7 +94,9 @@ class StepChecks:
             later = self._waiting.names.get(step.section, ())
             later = later or (self._waiting.reached_in(failure[0]) if failure else ())
             if later and result.state not in SETTLED and stubs.keys().isdisjoint(step.writes):
-                result = replace(result, state=State.NOT_GRADED, unwritten=(), unseen=later)
+                problem = failure[0].broken.problem if failure and failure[0].broken else None
+                reached = problem.frames[-1:] if problem else ()
+                result = replace(result, state=State.NOT_GRADED, unwritten=reached, unseen=later)
             elif failure and failure[0].state is State.UNKNOWN:
                 result = replace(result, unseen=failure[0].unseen)
             elif failure and result.state not in SETTLED:

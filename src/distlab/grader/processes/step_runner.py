@@ -2,13 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
-
 from msgspec.structs import replace
 
 from distlab.core.errors import HarnessBug
 from distlab.grade.lab import Lab, Part
-from distlab.grade.problems import ACCEPTED
+from distlab.grader.engine.step_checks import with_step_results
 from distlab.grader.processes.children import Children
 from distlab.grader.processes.inputs import Inputs
 from distlab.grader.processes.request import CheckSteps, GradePart, StepsChecked
@@ -44,13 +42,6 @@ def with_steps(
     if answer.so_far:
         return replace(result, so_far=answer.so_far), answer.inputs
     return with_step_results(result, [_shared(one, result) for one in answer.steps]), answer.inputs
-
-
-def with_step_results(result: PartResult, steps: Sequence[StepResult]) -> PartResult:
-    """A finished part keeps its steps only if one of them does not pass."""
-    if result.promises and result.is_passed and all(step.state in ACCEPTED for step in steps):
-        return result
-    return replace(result, steps=tuple(steps))
 
 
 def only_steps(children: Children, lab: Lab, part: Part, prior: str) -> PartResult:
