@@ -120,7 +120,7 @@ def test_grade_shows_the_released_assignments(release: Toy) -> None:
 @pytest.mark.system
 def test_a_part_outside_the_course_is_graded_but_does_not_count(release: Toy) -> None:
     text = said(release, "grade", "--part", "0b", "--part", "0d", code=1)
-    assert "hw2: 0/15 points in 0B (of 40 in total)" in text
+    assert "hw2: 0/15 points in 0B (of 40 in hw2)" in text
     assert "do not count: 0D" in text
 
 

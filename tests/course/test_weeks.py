@@ -161,6 +161,7 @@ def test_a_bug_fails_a_promise_whose_runs_wait(tmp_path: Path) -> None:
     assert (states["MR-S6"], states["MR-S7"]) == (State.FAILED, State.NOT_GRADED)
 
 
+@pytest.mark.system
 @pytest.mark.parametrize("name", size(["2D1"], ["1B", "2B", "2D1", "2D2", "2D3", "3A", "5D1"]))
 def test_fakes_let_no_step_pass_on_the_previous_steps_program(name: str, tmp_path: Path) -> None:
     lab, part = parts()[name]

@@ -35,6 +35,7 @@ MOVED = Situation("one server was added and one was removed", situations.members
 DEPARTED = Situation("a leader was removed", situations.leader_was_removed)
 CRASHED = Situation("a server crashed", struck("crash"))
 
+COMMITS = unit_test("a leader with healthy followers commits", unit_tests.commits_at_all)
 
 SNAPSHOTS = {"bytes written": 1_000, "bytes on disk": 200, "entries in memory": 4}
 """Allowances for the load test, because a solution may choose how often it takes snapshots and how many entries it
@@ -159,9 +160,10 @@ PART_D2 = Part(
                     "a leader persists an entry before it counts itself",
                     unit_tests.leader_persists_before_it_counts_itself,
                 ),
+                COMMITS,
             ),
         ),
-        promises.same_state(4, AGAIN),
+        promises.same_state(4, AGAIN, unit_tests=(COMMITS,)),
         promises.linearizability(
             4,
             CHANGED,
@@ -170,6 +172,7 @@ PART_D2 = Part(
                 unit_test(
                     "every write is retried after another write", retries.every_write_runs_once
                 ),
+                COMMITS,
             ),
         ),
         promises.availability(
@@ -224,6 +227,7 @@ PART_D2 = Part(
                     "duplicates of an old rejection", unit_tests.duplicate_rejections_are_ignored
                 ),
                 under_load("D2", cluster.stage, generate.load, free=SNAPSHOTS),
+                COMMITS,
             ),
         ),
     ),

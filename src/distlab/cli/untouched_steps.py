@@ -70,7 +70,8 @@ def with_untouched_step(lab: str, result: PartResult) -> PartResult:
     if step is None or not step.has_failed or before.number != step.number:
         return result
     if before.code != _digest(lab, part, step):
-        return result
+        is_midway = before.is_task and step.number < len(part.steps)
+        return replace(result, has_steps_ahead=True) if is_midway else result
     to_do = replace(step, state=State.NOT_STARTED, failure=None)
     return replace(result, steps=tuple(to_do if one is step else one for one in result.steps or ()))
 
@@ -89,11 +90,12 @@ def _is_just_reached(result: PartResult, step: StepResult, before: Reached | Non
 
 
 def _digest(lab: str, part: Part, step: StepResult) -> str:
-    """Return a digest of the part's files, without the other steps' functions. Comments and layout do not count."""
+    """Return a digest of the step's files, without the other steps' functions. Comments and layout do not count."""
     of_others = {name for one in part.steps for name in one.writes}
     of_others -= set(part.steps[step.number - 1].writes)
     digest = hashlib.sha256()
-    for module in part.modules:
+    modules = {name.partition(".")[0] for name in part.extended_by(step.number)}
+    for module in sorted(modules):
         with (
             suppress(OSError, SyntaxError, ValueError, RecursionError),
             warnings.catch_warnings(action="ignore"),

@@ -35,7 +35,7 @@ def leader_completeness(
     )
 
 
-def same_state(points: int, *needs: Situation) -> Promise:
+def same_state(points: int, *needs: Situation, unit_tests: tuple[UnitTest, ...] = ()) -> Promise:
     return Promise(
         "RF-S5",
         "State machine safety: all servers must apply the same committed commands in the same order.",
@@ -49,6 +49,7 @@ def same_state(points: int, *needs: Situation) -> Promise:
             safety.restored_state,
         ),
         needs=needs,
+        unit_tests=unit_tests,
     )
 
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from distlab.check import Verdict, unknown
 from distlab.core import MS, Address, Message
 from distlab.core.effects import Effect
 from distlab.core.solo import Solo
@@ -132,6 +133,15 @@ class Leader(Bench):
         self.seq += 1
         effects = self.deliver(Request(Command("c1/1", self.seq, operation)), "c1")
         return sent(effects + self.advance(150 * MS), to="c1")
+
+
+def commits_at_all(solution: Solution) -> Verdict | None:
+    """A program that commits nothing violates no promise about committed entries, but has not kept one either."""
+    leader = Leader(solution, MEMBERS)
+    leader.ask(Put("k", "v"))
+    if not leader.node.probe().commit:
+        leader.advance(3_000 * MS)
+    return None if leader.node.probe().commit else unknown("the leader committed no entry")
 
 
 def a_follower_names_its_leader(solution: Solution) -> None:

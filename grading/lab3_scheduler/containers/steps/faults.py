@@ -62,6 +62,9 @@ STEPS = (
             unit_test(
                 "an AM releases a running container", managers.kills_a_released_container, "manager"
             ),
+            unit_test(
+                "an AM never fetches its grant", managers.voids_an_undelivered_grant, "manager"
+            ),
             "a longer config.unused_lease",
             "all StartContainer messages are lost for a while",
             "a StartContainer arrives after its lease was voided",

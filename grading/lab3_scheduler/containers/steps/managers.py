@@ -233,3 +233,21 @@ def kills_a_released_container(solution: Solution) -> None:
             "no leases",
             "The RM granted a released container's resources again before the node had reported its exit.",
         )
+
+
+def voids_an_undelivered_grant(solution: Solution) -> None:
+    rm = ManagerBench(solution, p.ManagerConfig(KEY, node_lease=10 * SECOND, unused_lease=SECOND))
+    rm.register(_APP)
+    rm.allocate(_APP, 1)
+    rm.beat()
+    rm.advance(2 * SECOND)
+    answer = rm.beat()
+    ended = (*answer.void, *answer.kill) if answer else ()
+    rm.beat((), *(p.Completed(container, p.Exit.UNUSED) for container in ended))
+    rm.allocate(_APP, 0)
+    require(
+        len(rm.said(p.Allocated)) == 2,
+        "The RM did not reply to an Allocate after a container had ended whose grant was undelivered.",
+        "Allocated",
+        "no reply",
+    )

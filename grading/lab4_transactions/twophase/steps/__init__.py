@@ -157,7 +157,13 @@ TWO_PHASE_COMMIT = (
         "A timeout breaks a deadlock",
         "step-deadlock",
         _participant("on_lock_wait", "on_work", "end"),
-        ["a shorter config.lock_wait", "a deadlock (0 ms apart)"],
+        [
+            "a shorter config.lock_wait",
+            "a deadlock (0 ms apart)",
+            unit_test(
+                "a waiter gets its lock", participants.forgets_the_lock_timeout, "participant"
+            ),
+        ],
     ),
     Step(
         "A transaction aborts if a node is unreachable",

@@ -191,6 +191,22 @@ def repeats_replies(solution: Solution) -> None:
         node.must_vote(worked, "read", "A duplicate Prepare must get the same vote.")
 
 
+def forgets_the_lock_timeout(solution: Solution) -> None:
+    node = _Participant(solution)
+    node.work(T1, WITHDRAW)
+    node.deliver(m.Work(T2, (WITHDRAW,)), TM)
+    node.deliver(m.Decision(T1, commit=False), TM)
+    rule = "Once the transaction ahead of it has aborted, a waiting transaction must get the lock."
+    node.must_vote(node.wait_for(m.Worked, T2, rule), "yes", rule)
+    node.advance(SECOND)
+    expect(
+        node.probed("in_doubt"),
+        [T2],
+        "probe() lists the wrong transactions as in doubt. "
+        "The lock timeout must not end a transaction that has got its locks.",
+    )
+
+
 def aborts_idle_work(solution: Solution) -> None:
     node = _Participant(solution)
     node.work(T1, WITHDRAW)

@@ -78,7 +78,7 @@ def _show_step_hint(lab: Lab, part: Part | None) -> bool:
     screen.say("")
     known = hints.load(hints_file(lab.name))
     if stub := hints_for(lab, part, step):
-        show_function_hint(stub, end="if this step has other hints, they come next")
+        show_function_hint(stub, end="the command next shows the step's other hints, if it has any")
     elif (
         step.has_failed
         and step.failure

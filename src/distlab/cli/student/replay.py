@@ -166,7 +166,7 @@ def _find_stop(test: FailedTest, event: int | None) -> Stop | None:
 def _grade_again(failure: Report, solution: str) -> int:
     """Repeat a failure that has no run to replay, by grading its promise again (or its whole part, after a crash)."""
     lab, part, promise = of_one_promise(failure)
-    click.echo(f"{why_no_run(promise)} Grading it again:\n")
+    click.echo(f"{why_no_run(promise)} This is its result for your current code:\n")
     code: int = click.get_current_context().invoke(
         grade,
         lab=lab.name,

@@ -180,7 +180,7 @@ class Standing:
                 text += (
                     " (not released yet, so the points may change)"
                     if assignment.total is None
-                    else f" (of {assignment.total} in total)"
+                    else f" (of {assignment.total} in {assignment.id})"
                 )
             is_broken = broken(results) or failing_together(results)
             style = "good" if is_done(results) else "bad" if is_broken else ""

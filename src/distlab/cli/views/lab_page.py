@@ -129,8 +129,7 @@ class PartPage:
         for why, later in groupby(with_state(part, State.NOT_GRADED), why_unknown):
             codes = ", ".join(promise.code for promise in later)
             lines += _row(*WORDS[State.NOT_GRADED], f"{codes}: {why}", width)
-        is_explained = broken(part) or with_state(part, State.NOT_GRADED)
-        return lines if is_explained else [*lines, *self._troubles(width)]
+        return lines if broken(part) else [*lines, *self._troubles(width)]
 
     def _each_promise(self, width: int) -> list[Text]:
         rows = [line for promise in self.part.promises for line in promise_lines(promise, width)]

@@ -79,8 +79,8 @@ class StepList:
 
 
 def word_of(step: StepResult, is_open: bool) -> tuple[str, str]:
-    """Return a step's label and its style. Written code is not "to do": its check waits for the open step."""
-    is_waiting = step.state is State.NOT_STARTED and not (is_open or step.unwritten)
+    """Return a step's label and its style. Only the open step is "to do"."""
+    is_waiting = step.state is State.NOT_STARTED and not is_open
     return ("later", "dim") if is_waiting else WORDS[step.state]
 
 

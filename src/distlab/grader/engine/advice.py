@@ -23,7 +23,7 @@ def with_advice(lab: Lab, part: Part, result: PartResult) -> PartResult:
     held = withholding(lab)
     if not held.withheld or not result.promises:
         return result
-    if held.fakes(part, is_own=True) and not result.is_not_started:
+    if held.fakes(part, is_own=True) and result.is_settled:
         later = ", ".join(lab.name_of(p) for p in held.awaited(part) if held.fakes_of([p]))
         warning = (
             f"Until you have written {later}, the tests use simple fakes. "

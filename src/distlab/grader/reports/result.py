@@ -286,6 +286,8 @@ class PartResult(Struct, frozen=True):
     """Only a student's part has these, until it has full points and every step passes."""
     so_far: SoFar | UnsetType = UNSET
     """What such a part has instead, if it declares no steps."""
+    has_steps_ahead: bool | UnsetType = UNSET
+    """Only for screens: the student has reached the failed step in order, and has not begun the later ones."""
 
     @property
     def unstarted(self) -> tuple[str, ...]:
@@ -310,7 +312,8 @@ class PartResult(Struct, frozen=True):
         current = self.current_step
         if current is None or (self.promises and self.is_passed):
             return False
-        return bool(self.unstarted) or not current.has_failed or not self.promises
+        is_unfinished = bool(self.unstarted or self.has_steps_ahead)
+        return is_unfinished or not current.has_failed or not self.promises
 
     @property
     def points(self) -> int:

@@ -151,6 +151,8 @@ class CrashedRuns:
         """Return a mapping from a short description of each crash to the names of the runs that ended with it."""
         labels: dict[str, tuple[str, ...]] = {}
         for crashes in self._by_place.values():
+            if crashes[0].problem.state is State.NOT_STARTED:  # a stub is not an error
+                continue
             words = _words(crashes[0].problem)
             labels[words] = (*labels.get(words, ()), *(crash.found for crash in crashes))
         return labels
