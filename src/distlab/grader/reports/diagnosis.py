@@ -139,5 +139,5 @@ def _last_seen(broken: Break, story: Story | None) -> list[Place]:
     evidence = "This is the handler of the decisive step. The mistake may be in an earlier step."
     if broken.earlier_step:
         step = _step(broken.earlier_step, story) or "an earlier step"
-        evidence = f"This is the handler of {step} of the run, before the failure was seen. The mistake may be elsewhere."
+        evidence = f"This handled {step} of the run, before the failure was seen. The mistake may be elsewhere."
     return [Place("Handler", broken.decisive[0], evidence)]
