@@ -30,6 +30,19 @@ site_builder = PYTHONUTF8=1 $(BIN)/python -c 'from distlab.project_packages impo
 .DEFAULT_GOAL := help
 .PHONY: help setup demo course grade watch replay play show trace hint warmup quiz own live combine plot drill doctor restore submit update docs site clean moved
 
+# `make help` lists the commands in the order of this file, so the everyday ones come first.
+grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= DETAILS=1 SANDBOX=1 FRESH=1 SEARCH=10m RUNS= JOBS= SCHEDULE= EXPORT=]
+watch:  ## grade on every save, starting with the last counterexample  [LAB= ASSIGNMENT= PART= PROMISE= SEED= SOLUTION= PRIOR=]
+hint:   ## show the next hint for a part or a function  [LAB= PART= FUNCTION= PROMISE= ASSIGNMENT=]
+replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive MINIMIZE=60s WORLD= SOLUTION= NEIGHBOURS=]
+submit: ## create the file to hand in  [ASSIGNMENT= LAB= OUT=]
+update: ## install a new release and keep your work  [INPUT= EDITED=1 REMOTE=]
+restore: ## restore a starter file, and keep a copy of yours  [FILE=]
+course: ## show the course's assignments and deadlines  [PLAN= START= TIMEZONE=]
+
+docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
+	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(run)
+
 help: ## show this list
 	@echo "make COMMAND [LAB=2] [PART=c] [PROMISE=...] [SEED=...]"
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  \1 | \2/p' $(firstword $(MAKEFILE_LIST)) | \
@@ -50,14 +63,9 @@ plot $(if $(serves_http),live): .venv/stamp-tail
 # BEGIN UNRELEASED before lab 2
 demo:   ## catch a bug in Raft, grade the fix, run a live cluster
 # END UNRELEASED
-course: ## show the course's assignments and deadlines  [PLAN= START= TIMEZONE=]
-grade:  ## grade your code in labs/  [ASSIGNMENT= LAB= PART= PROMISE= SEED= SOLUTION= PRIOR= DETAILS=1 SANDBOX=1 FRESH=1 SEARCH=10m RUNS= JOBS= SCHEDULE= EXPORT=]
-watch:  ## grade on every save, starting with the last counterexample  [LAB= ASSIGNMENT= PART= PROMISE= SEED= SOLUTION= PRIOR=]
-replay: ## run a saved counterexample on your current code  [ID= STEP=1 DEBUG=decisive MINIMIZE=60s WORLD= SOLUTION= NEIGHBOURS=]
 play:   ## steer a simulated cluster in your browser  [LAB= PART= SOLUTION= ID= SCENE= LINK= TEST= CALL= PORT=]
 show:   ## draw a counterexample as an HTML page  [ID= BESIDE=reference INPUT= OPEN=1]
 trace:  ## export a counterexample's events  [ID= FORMAT=shiviz|perfetto|jsonl INPUT= OUT=]
-hint:   ## show the next hint for a part or a function  [LAB= PART= FUNCTION= PROMISE= ASSIGNMENT=]
 warmup: ## predict what happens next in recorded runs  [LAB= RECORD=1]
 quiz:   ## write questions about your own code, or sheets for a class  [PART=2d1 SEED= SUBMISSIONS= SECRET= OUT= ...]
 own:    ## see which known bugs your own test catches  [LAB=]
@@ -70,12 +78,6 @@ plot:   ## run a lab's experiments on your code and plot the results  [LAB=8 SOL
 drill:  ## find and repair the cause of an outage in a live service  [SEED= MINUTES=]
 # END UNRELEASED
 doctor: ## check that this machine is ready  [HOSTS=]
-restore: ## restore a starter file, and keep a copy of yours  [FILE=]
-submit: ## create the file to hand in  [ASSIGNMENT= LAB= OUT=]
-update: ## install a new release and keep your work  [INPUT= EDITED=1 REMOTE=]
-
-docs: .venv/stamp-docs ## serve this documentation at http://127.0.0.1:8000  [PORT= WORKBENCH=1]
-	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) $(run)
 
 site: .venv/stamp-docs ## build this documentation as static pages in site/  [WORKBENCH=1 EXHIBITS=all]
 	@$(if $(value WORKBENCH),DISTLAB_WORKBENCH=$(call quoted,$(value WORKBENCH))) \

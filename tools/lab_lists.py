@@ -1,7 +1,7 @@
 """Rewrites the lists of labs in the README, the navigation and the indexes, from each lab's ``listing.toml``.
 
 It also writes the hours and the tracks (:mod:`tools.route_pages`), and the failure models
-(:mod:`tools.failure_tables`) and steps (:mod:`tools.step_pages`) of the handouts.
+(:mod:`tools.failure_tables`) and steps (:mod:`tools.step_pages`) of the handouts, and the groups of files in editors.
 """
 
 import re
@@ -10,6 +10,7 @@ from collections.abc import Iterator
 
 import msgspec
 
+from distlab.course.selection.editors import SETTINGS, with_nested_files
 from distlab.course.teaching.route import Effort, handout_of
 from distlab.grade.lab import Lab
 from distlab.grade.solution import lab_names, load_definition, root
@@ -78,6 +79,9 @@ def updated() -> dict[str, str]:
     route.update(texts)
     failure_tables.update(texts)
     step_pages.update(texts)
+    texts[SETTINGS] = with_nested_files(
+        (root() / SETTINGS).read_text("utf-8"), map(load_definition, lab_names())
+    )
     return texts
 
 

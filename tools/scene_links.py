@@ -10,7 +10,8 @@ from urllib.parse import urlencode
 from distlab.cli.play.scenes import Program, scenes_of
 from distlab.course.assignments.loading import load_lab
 from distlab.grade.loading.withholding import withholding
-from distlab.grade.project.layout import NoSuchThing, lab_argument, lab_names
+from distlab.grade.project.layout import NoSuchThing, lab_argument, lab_names, root
+from distlab.grade.project.released import selected_parts
 
 PLAYGROUND = "<!-- playground -->"
 _SCENE = re.compile(r"(?<!`)<!-- scene (\w+) (\w+)(?: (\S+))? -->")
@@ -28,6 +29,8 @@ def with_scenes(markdown: str, page: str, has_workbench: bool) -> str:
 
 
 def _scene(lab_name: str, name: str, program: str | None, playground: str) -> str:
+    if selected_parts(root()) is not None and lab_name not in lab_names():
+        return ""
     lab = load_lab(lab_name)
     if embargo := withholding(lab).of_lab():
         return (

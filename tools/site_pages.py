@@ -45,10 +45,10 @@ from distlab.course.publish.release import MANIFEST
 from distlab.course.publish.release_pages import draft_filter, without_links
 from distlab.course.teaching.page_runs import figure_of, picture_of, scene_of
 from distlab.course.teaching.route import handout_of
-from distlab.course.teaching.warmup import Question, answered, asked, questions, run_of
+from distlab.course.teaching.warmup import Question, answered, asked, questions, recorded, run_of
 from distlab.grade.lab import Lab
 from distlab.grade.project.layout import NoSuchThing, lab_names, root
-from distlab.grade.project.released import released_assignments
+from distlab.grade.project.released import released_assignments, selected_parts
 from distlab.trace import Trace
 from distlab.trace.layout import compose
 from distlab.trace.log_boxes import logs_figure
@@ -102,7 +102,7 @@ class Pages:
         self._has_workbench = False
         self._lectures = Lectures(source, target)
         self._only: Callable[[str], bool] | None = None
-        self._is_omitted = (lambda path: False) if _shows_drafts() else draft_filter(root())
+        self._is_omitted = _omitted_pages()
         self._versions: dict[Path, tuple[int, int]] = {}
         """The modification time and size of each source file when it was last read."""
 
@@ -194,9 +194,8 @@ class Pages:
             markdown = _FOLDED.sub(lambda link: _folded(link[1], file.parent / link[2]), markdown)
             markdown = without_links(page, _expand(markdown, page), self._is_omitted)
             if self.course is not None:
-                markdown = with_course(
-                    markdown, page, self.course, released=released_assignments(root())
-                )
+                assignments, parts = released_assignments(root()), selected_parts(root())
+                markdown = with_course(markdown, page, self.course, None, assignments, parts)
             markdown = with_scenes(markdown, page, self._has_workbench)
             if is_lecture(page, markdown):
                 return self._lectures.publish(path, markdown).encode()
@@ -300,6 +299,14 @@ def _workbench() -> list[Path]:
         return []
 
 
+def _omitted_pages() -> Callable[[str], bool]:
+    """Return a test for the pages of drafts. In a selection, it is for those that an earlier release has left."""
+    if selected_parts(root()) is not None:
+        listed = set(re.findall(r"[\w./-]+\.md", (root() / "mkdocs.yml").read_text("utf-8")))
+        return lambda path: path.endswith(".md") and path not in listed
+    return (lambda path: False) if _shows_drafts() else draft_filter(root())
+
+
 def _shows_drafts() -> bool:
     return os.environ.get("DISTLAB_DRAFTS") == "1"
 
@@ -393,7 +400,7 @@ def _question(lab_name: str, number: int, question: Question) -> str:
 
 
 def _run(lab_name: str, name: str, transcript: str) -> str:
-    if lab_name not in lab_names(with_drafts=True):  # the lab is not in this student release
+    if not recorded(lab_name) and _is_release():  # the release lacks this lab
         return f"```text\n{transcript}```"
     return figure_of(lab_name, name, transcript)
 

@@ -28,6 +28,7 @@ from distlab.course.assignments.points import points_as_toml
 from distlab.course.publish.skeleton import derived_tree
 from distlab.course.teaching.route import handout_of, in_route_order
 from distlab.grade.lab import Lab, Part
+from distlab.grade.loading.offered import offered_parts
 from distlab.grade.project import released
 from distlab.grade.project.layout import (
     TUTORIAL,
@@ -101,7 +102,7 @@ def _make(site: Path) -> None:
     packages = _python_packages()
     light = [f for f in _python(packages) if f.relative_to(packages).parts[0] != HEAVY]
     _pack(target / "packages.zip", {packages: light, SOURCE.parent: _python(SOURCE)})
-    for lab in tutorial_and_lab_names():
+    for lab in tutorial_and_lab_names(with_drafts=(ROOT / released.SELECTION).exists()):
         own = [
             f
             for top in ("grading", "solutions")
@@ -138,7 +139,7 @@ def parts(*, with_own_work: bool) -> str:
     described = [
         _described(lab, part, texts, given[lab.name])
         for lab in labs
-        for part in in_route_order(lab.parts, lab.name_of)
+        for part in in_route_order(offered_parts(lab), lab.name_of)
         if not part.has_scripts  # a browser has neither greenlet nor pyzmq
     ]
     return json.dumps({"parts": described, "given": given})

@@ -7,7 +7,8 @@ from pathlib import Path
 
 from distlab.course.assignments.loading import load_lab
 from distlab.course.teaching.route import handout_of
-from distlab.grade.project.layout import NoSuchThing, lab_argument
+from distlab.grade.project.layout import NoSuchThing, lab_argument, lab_names, root
+from distlab.grade.project.released import selected_parts
 
 _FENCE = r"^```(?s:.*?)^```$"
 _TASK = re.compile(r"^<!-- task (\w+) (\w[\w ]*) -->$", re.MULTILINE)
@@ -105,11 +106,17 @@ def with_tasks(markdown: str) -> str:
     """Replace each ``<!-- task LAB PART ... -->`` by links to those parts, and the command that grades the first."""
 
     def task(mark: re.Match[str]) -> str:
+        selection = selected_parts(root())
+        if selection is not None and mark[1] not in lab_names():
+            return ""
         lab = load_lab(mark[1])
         codes, known = mark[2].upper().split(), [part.code for part in lab.parts]
         if unknown := [code for code in codes if code not in known]:
             raise NoSuchThing("part", unknown[0], known)
         parts = [lab.part(code) for code in codes]
+        parts = [p for p in parts if selection is None or lab.name_of(p) in selection]
+        if not parts:
+            return ""
         links = "\n".join(
             f"- [{lab.name_of(p)}: {p.title}](../{p.page or handout_of(lab.number, p)})"
             for p in parts

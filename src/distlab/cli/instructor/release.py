@@ -30,6 +30,7 @@ from distlab.grade.project.layout import (
     has_readable_solutions,
     lab_names,
     lab_number,
+    lab_of,
     root,
 )
 
@@ -49,7 +50,7 @@ def release(
     if out.exists() and any(out.iterdir()) and not (out / cutting.MANIFEST).exists():
         usage(f"{shown(out)} is not empty and is not a release: name another folder")
     click.get_current_context().with_resource(screen.working("building and checking the release"))
-    course, edition = load_course(project), None
+    course, edition, selection = load_course(project), None, None
     if course is None:
         require_no_edition(assignment, solutions, early)
         if through is None:
@@ -59,12 +60,17 @@ def release(
         edition = chosen_edition(
             course, assignment, solutions, early, out, screen.warn, through or 0
         )
-        through, style = max(through or 0, edition.through), edition.style
-    tree = cutting.release_tree(project, through, Style(style), edition)
+        selection = edition.selection(out) if through is None else None
+        earlier = (int(lab_of(name)) for name in released.selected_parts(out) or ())
+        through, style = max(through or 0, edition.through, *earlier), edition.style
+    tree = cutting.release_tree(project, through, Style(style), edition, selection)
     labs = by_number({path.split("/")[1] for path in tree if path.startswith("labs/lab")})
     if not labs or lab_number(labs[-1]) < through:
         usage(f"there is no lab {through}; there are {', '.join(lab_names())}")
     screen.say(f"{shown(out)}: {plural(len(tree), 'file')}, {', '.join(labs)}")
+    if selection is not None:
+        count = plural(sum(path.startswith("labs/") for path in tree), "file")
+        screen.say(f'  only the assigned parts, with {count} in labs/; files = "all" adds the rest')
     screen.say("  readable: skeletons, given files, graders, hints, pages")
     if edition is None:
         screen.say(

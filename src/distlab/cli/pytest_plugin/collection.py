@@ -19,6 +19,7 @@ from distlab.cli.views.overview import FailsTogether
 from distlab.course.assignments.loading import load_lab
 from distlab.course.pages.states import BROKEN, is_done
 from distlab.grade.lab import Lab, Part, Promise
+from distlab.grade.loading.offered import NotSelected, offered_parts
 from distlab.grade.problems import WHY_SKIPPED, why_not_graded
 from distlab.grader.engine.advice import ADVICE
 from distlab.grader.processes.runner import runs_together
@@ -33,12 +34,20 @@ class LabDirectory(pytest.Directory):
     def lab(self) -> Lab:
         return load_lab(self.path.name)
 
+    @property
+    def parts(self) -> Sequence[Part]:
+        """Another lab's provided files may be all that a selection has in this directory."""
+        try:
+            return offered_parts(self.lab)
+        except NotSelected:
+            return []
+
     def collect(self) -> Iterator[pytest.Item | pytest.Collector]:
         found = list(pytest.Dir.collect(cast(pytest.Dir, self)))  # Dir may not be subclassed
         # A part whose files are all missing still has tests, which report that it is not started.
         found += [
             PartsFile.from_parent(self, path=self.path / f"{part.modules[0]}.py", parts=[part])
-            for part in self.lab.parts
+            for part in self.parts
             if _main_file(self.path, part) is None
         ]
         codes = [part.code for part in self.lab.parts]
@@ -58,7 +67,7 @@ def parts_in(directory: LabDirectory, file: Path, *, is_named: bool) -> list[Par
     """
     return [
         part
-        for part in directory.lab.parts
+        for part in directory.parts
         if file.stem in part.modules and (is_named or file == _main_file(directory.path, part))
     ]
 

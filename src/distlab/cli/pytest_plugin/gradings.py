@@ -9,6 +9,7 @@ from distlab.cli.program import NotReady
 from distlab.cli.progress import forget_mended, remember
 from distlab.cli.state_folder import require_writable
 from distlab.grade.lab import Lab, Part
+from distlab.grade.loading.offered import offered_parts
 from distlab.grade.project.layout import NoSuchThing, by_number
 from distlab.grader.processes.runner import Request, grade, grade_together
 from distlab.grader.reports.result import LabResult, PartResult, Report
@@ -48,7 +49,7 @@ class Gradings:
         If the part's ``together`` test is selected without its promises, as with ``--lf``, all parts are graded.
         """
         selected = self._selected.get(lab.name, {})
-        needed = list(selected) if selected.get(part.code) else [p.code for p in lab.parts]
+        needed = list(selected) if selected.get(part.code) else [p.code for p in offered_parts(lab)]
         if waiting := self._ungraded(lab, needed):
             self._grade(lab, waiting)
         if lab.name in self._together_is_due:

@@ -13,12 +13,14 @@ from distlab.cli.paths import expanded
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.state_folder import require_project, shown
 from distlab.cli.terminal.suggestions import did_you_mean
+from distlab.course.assignments.loading import load_course
 from distlab.course.publish import release
 from distlab.course.publish.backups import back_up
 from distlab.course.publish.install import MANIFEST, has_digest, normalized, read_manifest
 from distlab.course.publish.lab_readme import README, with_readmes
 from distlab.course.publish.skeleton import Style, derived_tree
 from distlab.grade.project.commands import adapt_commands
+from distlab.grade.project.released import released_assignments, selected_parts
 
 
 @click.command()
@@ -34,9 +36,12 @@ def restore(file: tuple[str, ...]) -> int:
         usage(adapt_commands("name a file, for example: make restore FILE=labs/lab0_rpc/client.py"))
     known = set(derived_tree(project / "grading"))
     known |= {f"{path.partition('/')[0]}/{README}" for path in known}
+    if selected_parts(project) is not None:
+        installed = read_manifest(project / release.MANIFEST)
+        known = {p for p in known if f"labs/{p}" in installed or (project / "labs" / p).exists()}
     # Check all names before the first change.
     paths = dict.fromkeys(_find(project, name, known) for name in names)
-    starters = _starter_files(project, {path.partition("/")[0] for path in paths})
+    starters = _starter_files(project, {path.partition("/")[0] for path in paths}, known)
     for path in paths:
         _restore(project, f"labs/{path}", starters[path])
     return PASSED
@@ -78,7 +83,9 @@ def _location(file: Path) -> Path:
     return file.parent.resolve() / file.name
 
 
-def _starter_files(project: Path, labs: Collection[str]) -> dict[str, bytes]:
+def _starter_files(
+    project: Path, labs: Collection[str], known: Collection[str]
+) -> dict[str, bytes]:
     """Return the labs' starter files, in the style that the manifest shows to be installed."""
     digests = read_manifest(project / "labs" / MANIFEST)
     for path, digest in read_manifest(project / release.MANIFEST).items():
@@ -88,9 +95,12 @@ def _starter_files(project: Path, labs: Collection[str]) -> dict[str, bytes]:
         (derived_tree(project / "grading", style, labs) for style in Style),
         key=lambda tree: sum(has_digest(tree[path], digests.get(path, "")) for path in tree),
     )
+    course, released = load_course(project), released_assignments(project) or ()
+    assigned = [name for each in released if course for name in course.assignment(each).parts]
+    tree = {path: content for path, content in tree.items() if path in known}
     return {
         path: adapt_commands(content.decode()).encode() if path.endswith(".md") else content
-        for path, content in with_readmes(project, tree).items()
+        for path, content in with_readmes(project, tree, assigned, selected_parts(project)).items()
     }
 
 

@@ -25,6 +25,7 @@ from distlab.course.updates.repository import Repository
 from distlab.course.updates.stopped_pull import complete_pull
 from distlab.grade.project.commands import is_course_directory
 from distlab.grade.project.layout import has_readable_solutions, root
+from distlab.grade.project.released import selected_parts
 
 
 @click.command()
@@ -52,7 +53,8 @@ def update(source: Path | None, edited: bool = False, remote: str = "") -> int:
     if source is None and is_course_directory():
         screen = Screen()
         with screen.working("preparing the labs"):
-            course = course_tree(read_settings(root()).style)
+            parts = selected_parts(root())
+            course = course_tree(read_settings(root()).style, parts.copy if parts else None)
         done = deliver(course, root())
         say_delivery(screen, done)
         screen.say(

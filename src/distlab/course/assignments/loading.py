@@ -28,8 +28,9 @@ from distlab.grade.solution import load_definition
 from distlab.grader.engine.points import Points, lab_with_points
 
 STYLES = ("guided", "bare")
+FILES = ("assigned", "all")
 
-_COURSE_KEYS = ("name", "timezone", "style", "late", "assignment")
+_COURSE_KEYS = ("name", "timezone", "style", "files", "late", "assignment")
 _ASSIGNMENT_KEYS = ("id", "title", "parts", "due", "points", "late")
 _ID = re.compile(r"[A-Za-z0-9][A-Za-z0-9_-]{0,39}")
 _RESERVED_IDS = re.compile(r"con|prn|aux|nul|com\d|lpt\d|all|none", re.IGNORECASE)
@@ -52,10 +53,7 @@ def parse_course(text: str, *, is_release: bool = False) -> Course:
     places = _assignment_places(document)
     name = document.text(("name",), "CS 425: Distributed Systems")
     zone = read_zone(document)
-    style = document.text(("style",), STYLES[0], default=STYLES[0])
-    if style not in STYLES:
-        fix = f'{suggestion(style, STYLES)}Write style = "guided" or style = "bare".'
-        document.reject(("style",), f"there is no style {quoted(style)}", fix)
+    style, files = _read_choice(document, "style", STYLES), _read_choice(document, "files", FILES)
     late = read_late_policy(document, ("late",), LatePolicy())
 
     assignments: list[Assignment] = []
@@ -77,7 +75,16 @@ def parse_course(text: str, *, is_release: bool = False) -> Course:
             problem = f"{later.id} is due before {earlier.id} ({describe_due(earlier.due)})"
             fix = "Correct the date, or list the assignments in the order of their due times."
             document.reject((*place, "due"), problem, fix)
-    return Course(name, "" if zone is None else zone.key, style, tuple(assignments))
+    return Course(name, "" if zone is None else zone.key, style, tuple(assignments), files)
+
+
+def _read_choice(document: Document, key: str, choices: tuple[str, str]) -> str:
+    """Return one of two values. The first is the default."""
+    value = document.text((key,), choices[0], default=choices[0])
+    if value not in choices:
+        fix = f'{suggestion(value, choices)}Write {key} = "{choices[0]}" or {key} = "{choices[1]}".'
+        document.reject((key,), f"{key} cannot be {quoted(value)}", fix)
+    return value
 
 
 def load_deadlines(project: Path) -> dict[str, datetime]:

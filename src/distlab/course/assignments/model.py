@@ -52,6 +52,8 @@ class Course(Struct, frozen=True):
     style: str
     """The style of the skeletons: ``guided`` or ``bare``."""
     assignments: tuple[Assignment, ...]
+    files: str = "assigned"
+    """What a new release contains: the ``assigned`` parts, or ``all`` labs up to the last one that is assigned."""
 
     def assignment(self, id: str) -> Assignment:  # noqa: A002
         """Return the assignment with this ID, ignoring case. Raises :class:`NoSuchThing`."""

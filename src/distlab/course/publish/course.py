@@ -1,6 +1,7 @@
 """The course that comes with the installed distlab, and the files of a course directory.
 
-A course directory is a release of all labs without the framework's source and without the files that set it up.
+A course directory is a release of all labs, or of a selection of parts, without the
+framework's source and without the files that set it up.
 """
 
 from __future__ import annotations
@@ -12,7 +13,7 @@ import shutil
 import tempfile
 import zipfile
 import zlib
-from collections.abc import Iterator
+from collections.abc import Callable, Collection, Iterator
 from importlib import metadata
 from pathlib import Path
 
@@ -88,13 +89,16 @@ def read_settings(directory: Path) -> Settings:
         ) from None
 
 
-def course_tree(style: Style) -> Tree:
-    """Return all files of a course directory, ready-made if the wheel has them. Raises :class:`NoCourse`."""
-    if not _is_checkout():
+def course_tree(style: Style, selection: Callable[[], Collection[str]] | None = None) -> Tree:
+    """Return all files of a course directory, ready-made if the wheel has them. Raises :class:`NoCourse`.
+
+    ``selection`` returns the names of its parts. It is called while the installed course is the current project.
+    """
+    if selection is None and not _is_checkout():
         with contextlib.suppress(OSError, zipfile.BadZipFile, zlib.error):
             return _prepared_tree(style)
     with installed_course() as project:
-        return _built_tree(project, style)
+        return _built_tree(project, style, selection() if selection else None)
 
 
 def write_prepared(target: str) -> None:
@@ -126,14 +130,16 @@ def _is_checkout() -> bool:
     return (_PACKAGE.parents[1] / "grading").is_dir() and _PACKAGE.parent.name == "src"
 
 
-def _built_tree(project: Path, style: Style) -> Tree:
-    release = release_tree(project, max(map(lab_number, lab_names())), style)
+def _built_tree(project: Path, style: Style, selection: Collection[str] | None = None) -> Tree:
+    last = max(map(lab_number, [f"lab{name}" for name in selection or ()] or lab_names()))
+    release = release_tree(project, last, style, selection=selection)
     tree = {path: content for path, content in release.items() if not path.startswith(_LEFT_OUT)}
     for path, content in tree.items():
         if path.startswith(("docs/", "labs/", UPGRADE_NOTES)) and path.endswith(".md"):
             tree[path] = without_make(_MAKE_ONLY.sub("", content.decode())).encode()
     settings = msgspec.json.encode(Settings(style, distlab.__version__)) + b"\n"
-    return tree | {"README.md": _README, "pytest.ini": _PYTEST_INI, COURSE_FILE: settings}
+    readme = _README if selection is None else without_make(tree["README.md"].decode()).encode()
+    return tree | {"README.md": readme, "pytest.ini": _PYTEST_INI, COURSE_FILE: settings}
 
 
 @contextlib.contextmanager

@@ -33,17 +33,19 @@ def with_course(
     course: Course,
     labs: Collection[str] | None = None,
     released: Collection[str] | None = None,
+    selection: Collection[str] | None = None,
 ) -> str:
     """Return a page such as ``labs/lab0.md`` with the course's details.
 
-    ``labs`` names the labs that readers have, and ``released`` their assignments. The default for both is all.
+    ``labs`` names the labs that readers have, and ``released`` their assignments. ``selection`` has the parts whose
+    handouts they have. Each default is all.
     """
     if page != "index.md" and not re.fullmatch(r"labs/(index|assignments|lab\d[\w-]*)\.md", page):
         return markdown
     if _BEGIN in markdown and any(each.total is None for each in course.assignments):
         return markdown  # the release wrote these points, and they may depend on labs that it lacks
     markdown = without_skip_notes(_INSERTED.sub("", markdown))  # assignments replace the route
-    if page in ("index.md", "labs/index.md"):
+    if page in ("index.md", "labs/index.md") and f"# {as_text(course.name)}\n" not in markdown:
         link = ASSIGNMENTS_PAGE if page == "index.md" else "assignments.md"
         note = f"This is the site of **{as_text(course.name)}**. See its [assignments and deadlines]({link})."
         markdown = _after_title(markdown, note)
@@ -54,7 +56,8 @@ def with_course(
         for part in lab.parts
     }
     if page == ASSIGNMENTS_PAGE:
-        return _after_title(markdown, _table(course, parts, released))
+        linked = {name: parts[name] for name in parts if selection is None or name in selection}
+        return _after_title(markdown, _table(course, linked, released))
     numbered = [(name.removesuffix(part.code), part) for name, part in parts.items()]
     counted = [name for name in parts if course.assignment_of(name)]
     markdown = with_points(markdown, page.removeprefix("labs/"), numbered, counted)

@@ -28,7 +28,7 @@ from distlab.grade.lab import Lab
 from distlab.grade.loading.withholding import Withholding, latest
 from distlab.grade.project.layout import is_displaced, lab_names, solutions_folder
 from distlab.grade.project.markers import blocks
-from distlab.grade.project.released import Embargo, Released
+from distlab.grade.project.released import Embargo, Released, selected_parts
 from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import load_definition
 from distlab.grader.stages.known_failures import KnownFailure, as_file
@@ -115,6 +115,13 @@ class Edition:
         """The number of the last lab that the released assignments need."""
         return max(lab_number(f"lab{part}") for each in self.assignments for part in each.parts)
 
+    def selection(self, out: Path) -> set[str] | None:
+        """Return the parts to release into ``out``, or None for whole labs. An earlier release keeps its parts."""
+        earlier = selected_parts(out)
+        if self.course.files == "all" or (earlier is None and (out / "labs").is_dir()):
+            return None
+        return {*(earlier or ()), *(name for each in self.assignments for name in each.parts)}
+
     def released(self) -> Released:
         """Return the description of the release. Call :meth:`known_bugs` for each of its labs first."""
         return Released(
@@ -181,7 +188,8 @@ class Edition:
         found = {}
         for lab in map(load_definition, labs):
             held = self._of(lab)
-            for page in {handout_of(lab.number, part) for part in lab.parts if held.withheld}:
+            handouts = {handout_of(lab.number, part) for part in lab.parts if held.withheld}
+            for page in (page for page in handouts if f"docs/{page}" in pages):
                 order = [
                     f"    - Part {lab.name_of(part)} needs your code for {', '.join(needed)}"
                     " to earn all its points.\n"

@@ -7,12 +7,13 @@ A README is built from the skeletons and the lab's definition, so it cannot reve
 from __future__ import annotations
 
 import re
-from collections.abc import Iterable, Iterator, Mapping
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
 from itertools import groupby
 from pathlib import Path
 
 from distlab.course.publish.first_task import first_function
-from distlab.course.teaching.route import in_route_order
+from distlab.course.selection.code import files_to_read
+from distlab.course.teaching.route import handout_of, in_route_order
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import TUTORIAL, lab_argument
 from distlab.grade.solution import load_definition
@@ -23,49 +24,96 @@ _STUB_LABEL = re.compile(rb"""(?:raise NotImplementedError\(\s*["']|# TODO )\d*(
 """The start of a placeholder. Its group is the part's code, without the lab's number."""
 
 
-def with_readmes(project: Path, tree: Mapping[str, bytes]) -> dict[str, bytes]:
-    """Return the files of ``labs/`` with a README for each lab that does not provide its own in ``given/``."""
-    labs: dict[str, dict[str, bytes]] = {}
-    for path, content in tree.items():
-        name, _, file = path.partition("/")
-        labs.setdefault(name, {})[file] = content
+def with_readmes(
+    project: Path,
+    tree: Mapping[str, bytes],
+    assigned: Collection[str] = (),
+    selection: Collection[str] | None = None,
+) -> dict[str, bytes]:
+    """Return the files of ``labs/`` with a README for each lab that does not provide its own in ``given/``.
+
+    It begins with the ``assigned`` parts, and leaves out those that are not in the ``selection``.
+    """
     completed = dict(tree)
-    for name, files in labs.items():
+    for name in dict.fromkeys(path.partition("/")[0] for path in tree):
         # Some file systems ignore case.
-        if README.lower() not in map(str.lower, files):
-            completed[f"{name}/{README}"] = _readme(project, name, files).encode()
+        if f"{name}/{README}".lower() not in map(str.lower, tree):
+            text = _readme(project, name, tree, assigned, selection)
+            completed[f"{name}/{README}"] = text.encode()
     return completed
 
 
-def _readme(project: Path, name: str, files: Mapping[str, bytes]) -> str:
+def _readme(
+    project: Path,
+    name: str,
+    tree: Mapping[str, bytes],
+    assigned: Collection[str],
+    selection: Collection[str] | None,
+) -> str:
     try:
         lab = load_definition(name)
     except Exception:
         # One unfinished lab must not block the others' skeletons. Every command that uses it reports the error.
         return f"# {name}\n\nThis lab is unfinished.\n"
     title = lab.title if name == TUTORIAL else f"Lab {lab.number}: {lab.title}"
-    lines = [
-        f"# {title}",
-        "",
+    parts = in_route_order(lab.parts, lab.name_of)
+    if selection is not None and name != TUTORIAL:
+        parts = [part for part in parts if lab.name_of(part) in selection]
+    if not parts:
+        return f"# {title}\n\nAnother lab imports these files. You need not edit them.\n"
+    parts.sort(key=lambda part: lab.name_of(part) not in assigned)
+    files = {path.partition("/")[2]: tree[path] for path in tree if path.startswith(f"{name}/")}
+    lines = [f"# {title}", "", *_systems(project, lab, parts, tree, files), ""]
+    lines += [
         "Read a part's handout, and then replace its stubs (`raise NotImplementedError` and `# TODO`)",
-        "with your code. Run the commands in the directory that contains `labs/`.",
-        "Put helpers that several parts share into a new module, such as `helpers.py`.",
+        "with your code. Put helpers that several parts share into a new module, such as `helpers.py`.",
+        "Run the commands in the directory that contains `labs/`.",
         "",
     ]
     rest = set(files)
-    for part in in_route_order(lab.parts, lab.name_of):
+    for part in parts:
         edited = _files_to_edit(part, files)
-        lines += _entry(project, lab, part, edited)
+        lines += _entry(lab, part, edited)
         rest -= set(edited)
     provided = {file for file in rest if (project / "grading" / name / "given" / file).is_file()}
     if provided:
         lines += ["", "## Provided files", ""]
-        lines += ["Read these files, but do not edit them: the grader uses its own copies.", ""]
+        lines += ["Do not edit these files: the grader uses its own copies.", ""]
         lines.append(_listed(sorted(provided)))
     if others := sorted(rest - provided):
-        lines += ["", "## Other files", "", "No part has a stub in these files.", ""]
+        lines += [
+            "",
+            "## Other files",
+            "",
+            "None of the parts above has a stub in these files.",
+            "",
+        ]
         lines.append(_listed(others))
     return "\n".join(lines) + "\n"
+
+
+def _systems(
+    project: Path,
+    lab: Lab,
+    parts: Sequence[Part],
+    tree: Mapping[str, bytes],
+    files: Mapping[str, bytes],
+) -> Iterator[str]:
+    """Yield a table with a row for each handout."""
+    handouts: dict[str, list[Part]] = {}
+    for part in parts:
+        handouts.setdefault(handout_of(lab.number, part), []).append(part)
+    yield from ("| Handout | Parts | Edit | Read |", "|---|---|---|---|")
+    for page, its_parts in handouts.items():
+        title, file = its_parts[0].title, project / "docs" / page
+        if file.is_file():
+            heading = re.search(r"(?m)^# (?:[^:\n]*\d[^:\n]*: )?(.*)", file.read_text("utf-8"))
+            title = f"[{heading[1] if heading else title}](../../docs/{page})"
+        edit = dict.fromkeys(name for part in its_parts for name in _files_to_edit(part, files))
+        read = {f"{module}.py" for part in its_parts for module in part.modules} - edit.keys()
+        read.update(p.partition("/")[2] for p in files_to_read(project, lab, its_parts, tree))
+        names = ", ".join(map(lab.name_of, its_parts))
+        yield f"| {title} | {names} | {_listed(edit)} | {_listed(sorted(read))} |"
 
 
 def _files_to_edit(part: Part, files: Mapping[str, bytes]) -> list[str]:
@@ -76,23 +124,12 @@ def _files_to_edit(part: Part, files: Mapping[str, bytes]) -> list[str]:
     return with_stubs or graded
 
 
-def _entry(project: Path, lab: Lab, part: Part, edited: Iterable[str]) -> list[str]:
-    title = part.title
-    if (project / "docs" / part.page.partition("#")[0]).is_file():
-        title = f"[{title}](../../docs/{part.page})"
-    lines = [f"- **{lab.name_of(part)}: {title}**", f"  - Edit {_listed(edited)}."]
-    if part.steps:
-        lines += ["  - Follow the handout's steps:", *_steps(part)]
-    elif first := first_function(lab.name, part.code):
+def _entry(lab: Lab, part: Part, edited: Iterable[str]) -> list[str]:
+    lines = [f"- **{lab.name_of(part)}: {part.title}**", f"  - Edit {_listed(edited)}."]
+    if first := first_function(lab.name, part.code):
         module, _, function = first.partition(".")
         lines.append(f"  - Begin with `{function}` in `{module}.py`.")
     return [*lines, f"  - Run `make grade LAB={lab_argument(lab.name)} PART={part.code.lower()}`."]
-
-
-def _steps(part: Part) -> Iterator[str]:
-    for number, step in enumerate(part.steps, 1):
-        functions = named_functions([*step.writes, *step.extends])
-        yield f"    {number}. {step.title}" + (f": {functions}." if functions else ".")
 
 
 def named_functions(names: Iterable[str]) -> str:

@@ -32,9 +32,12 @@ from distlab.course.publish.release_pages import (
     documentation,
     files_below,
     released,
-    with_assignments,
 )
 from distlab.course.publish.skeleton import Style, derived_tree, skeleton_of
+from distlab.course.selection.code import graders_of, parts_named, selected_files
+from distlab.course.selection.editors import SETTINGS, with_narrow_search
+from distlab.course.selection.entry_page import course_page, self_study_page
+from distlab.course.selection.pages import narrowing, recorded_labs
 from distlab.course.teaching import steps
 from distlab.course.teaching.warmup_cache import recordings
 from distlab.grade.loading.import_rule import COURSE_PACKAGES
@@ -47,6 +50,7 @@ from distlab.grade.project.layout import (
 )
 from distlab.grade.project.markers import blocks
 from distlab.grade.project.released import FILE as RELEASED
+from distlab.grade.project.released import SELECTION
 from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.solution import load_definition
 from distlab.live.system.machine import usable_cores
@@ -89,16 +93,28 @@ _TOOLS = (
 
 
 def release_tree(
-    project: Path, through: int, style: Style = Style.GUIDED, edition: Edition | None = None
+    project: Path,
+    through: int,
+    style: Style = Style.GUIDED,
+    edition: Edition | None = None,
+    selection: Collection[str] | None = None,
 ) -> Tree:
     """Return all files of a release with the tutorial and the labs up to number ``through``.
 
-    Without ``edition``, the release has all solutions of its labs.
+    Without ``edition``, the release has all solutions of its labs. With a ``selection`` of these labs' parts, such as
+    ``2D1``, it has only their files, graders and pages.
     """
     grading = project / "grading"
     labs = [name for name in released_lab_names(project) if lab_number(name) <= through]
+    chosen = parts_named(selection or (), project)
+    if selection is not None:
+        labs = graders_of(project, {lab.name for lab, _ in chosen})
     labs += [TUTORIAL] * (grading / TUTORIAL / "__init__.py").exists()
-    skeletons = with_readmes(project, derived_tree(grading, style, labs))
+    assigned = [name for each in edition.assignments for name in each.parts] if edition else []
+    skeletons = derived_tree(grading, style, labs)
+    if selection is not None:
+        skeletons = selected_files(project, chosen, skeletons)
+    skeletons = with_readmes(project, skeletons, assigned, selection)
     tree: Tree = {f"labs/{path}": content for path, content in skeletons.items()}
     for name in FILES:
         tree[name] = (project / name).read_bytes()
@@ -118,9 +134,14 @@ def release_tree(
         if style is Style.BARE and (steps_file := f"grading/{lab}/{steps.FILE}") in tree:
             tree[steps_file] = b""  # a wheel needs the same paths in both styles
         tree |= _solution_packs(project, lab, edition)
-    tree |= _warmup_runs(project, labs)
+    narrowed = None if selection is None else narrowing(chosen)
+    pages = documentation(project, through, narrowed)
+    tree |= _warmup_runs(project, {*labs, *(recorded_labs(pages) if narrowed else ())})
     for name in ("Makefile", "pyproject.toml", ".gitattributes"):
-        tree[name] = released(tree[name].decode(), through, name).encode()
+        text = released(tree[name].decode(), narrowed.labs if narrowed else through, name)
+        tree[name] = text.encode()
+    if edition is not None or selection is not None:
+        tree |= with_narrow_search(tree.get(SETTINGS, b"{}"))
     bugs = {lab: list(_known_bugs(project, [lab])) for lab in labs}
     judges = _telling_judges(project, tree)
     if edition is not None:
@@ -131,21 +152,38 @@ def release_tree(
         judges -= {project / exposure.path for exposure in exposed}
         tree |= _course_files(project, labs, edition)
     tree |= _stubs_and_packs(project, [*(file for lab in labs for file in bugs[lab]), *judges])
-    pages = documentation(project, through)
     if edition is not None:
-        assignments = edition.released().assignments
-        for path in [path for path in pages if path.startswith("docs/") and path.endswith(".md")]:
-            page = with_course(
-                pages[path].decode(),
-                path.removeprefix("docs/"),
-                edition.course,
-                labs,
-                assignments,
-            )
-            pages[path] = page.encode()
-        pages |= edition.handouts(labs, pages)
-        pages["README.md"] = with_assignments(pages["README.md"].decode()).encode()
+        pages = _course_pages(project, pages, labs, edition, selection)
+    elif selection is not None:
+        pages["README.md"] = self_study_page(chosen, "docs/").encode()
+        pages["docs/index.md"] = self_study_page(chosen, "").encode()
+    if selection is not None:
+        tree[SELECTION] = msgspec.json.encode([lab.name_of(part) for lab, part in chosen]) + b"\n"
     return tree | pages
+
+
+def _course_pages(
+    project: Path,
+    pages: Tree,
+    labs: Collection[str],
+    edition: Edition,
+    selection: Collection[str] | None,
+) -> Tree:
+    """Return the pages with the course's name, assignments and points, and with its own entry pages."""
+    course, current = edition.course, edition.assignments[-1]
+    if selection is not None:
+        labs = {lab.name for lab, _ in parts_named(selection, project)}
+    pages = dict(pages)
+    for path in [path for path in pages if path.startswith("docs/") and path.endswith(".md")]:
+        page, assignments = path.removeprefix("docs/"), edition.released().assignments
+        text = with_course(pages[path].decode(), page, course, labs, assignments, selection)
+        pages[path] = text.encode()
+    pages |= edition.handouts(labs, pages)
+    parts = parts_named(current.parts, project)
+    pages["README.md"] = course_page(course, current, parts, "docs/").encode()
+    if selection is not None:
+        pages["docs/index.md"] = course_page(course, current, parts, "").encode()
+    return pages
 
 
 def _solution_packs(project: Path, lab: str, edition: Edition | None) -> Tree:
@@ -190,10 +228,11 @@ exec(packed_code(__file__), globals())
 
 def _warmup_runs(project: Path, labs: Iterable[str]) -> Tree:
     """Return the warm-up recordings. A release cannot build them, because it lacks the mutants' counterexamples."""
-    labs = [lab for lab in labs if (project / "grading" / lab / "warmup/questions.toml").exists()]
+    questions = {lab: f"grading/{lab}/warmup/questions.toml" for lab in sorted(labs)}
+    labs = [lab for lab, path in questions.items() if (project / path).exists()]
     with ThreadPoolExecutor(usable_cores()) as pool:  # each lab is recorded by a child process
         recorded = dict(zip(labs, pool.map(partial(recordings, project), labs), strict=True))
-    return {
+    return {questions[lab]: (project / questions[lab]).read_bytes() for lab in labs} | {
         f"grading/{lab}/warmup/{name}.jsonl": content
         for lab, runs in recorded.items()
         for name, content in runs.items()

@@ -6,15 +6,16 @@ Passages for the project only are marked, on pages and in the Makefile::
     <!-- END UNRELEASED -->
 
 ``BEGIN UNRELEASED before lab 2`` marks one that is removed from releases without lab 2. Also removed are table rows
-that begin with a command for a later lab, or with a link to a removed page, and list items that begin with such a link.
-Other links to removed pages become plain text.
+that begin with a command for an absent lab, or with a link to a removed page, and list items that begin with such a
+link. Other links to removed pages become plain text.
 """
 
 from __future__ import annotations
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from pathlib import Path
+from typing import NamedTuple
 
 from distlab.core.errors import DistlabError
 from distlab.grade.project.layout import draft_names, is_displaced
@@ -47,7 +48,14 @@ _UNRELEASED = re.compile(
 )
 
 
-def documentation(project: Path, through: int) -> Tree:
+class Narrowing(NamedTuple):
+    """The numbers of the labs of a selection, and a function that reduces the files of ``docs/`` to its own."""
+
+    labs: Collection[int]
+    pages: Callable[[Tree], Tree]
+
+
+def documentation(project: Path, through: int, narrowed: Narrowing | None = None) -> Tree:
     """Return the README, the upgrade notes and the docs, without later labs, drafts and text for instructors."""
     is_of_draft = draft_filter(project)
     tree = {
@@ -57,13 +65,15 @@ def documentation(project: Path, through: int) -> Tree:
         and not is_of_draft(path)
         and _first_lab(path, content) <= through
     }
+    labs = narrowed.labs if narrowed else range(through + 1)
+    tree = narrowed.pages(tree) if narrowed else tree
     readme = (project / "README.md").read_text()
     tree["README.md"] = re.sub(r"(?m)^make test\b.*\n", "", readme).encode()
     if (notes := project / UPGRADE_NOTES).is_file():
         tree[UPGRADE_NOTES] = _NOTES_FOR_STAFF.sub("", notes.read_text()).encode()
     for path in [path for path in tree if path.endswith(".md")]:
-        text = released(tree[path].decode(), through, path)
-        rows = (line for line in text.splitlines(keepends=True) if not _is_of_later(line, through))
+        text = released(tree[path].decode(), labs, path)
+        rows = (line for line in text.splitlines(keepends=True) if not _needs_other(line, labs))
         tree[path] = without_links(path, "".join(rows), lambda page: page not in tree).encode()
     tree["mkdocs.yml"] = _navigation((project / "mkdocs.yml").read_text(), tree).encode()
     return tree
@@ -94,11 +104,12 @@ def draft_filter(project: Path) -> Callable[[str], bool]:
     return lambda path: not drafts.isdisjoint(re.findall(r"(?:^|/)lab(\d+)", path))
 
 
-def released(text: str, through: int, name: str) -> str:
-    """Remove the marked passages. Raises ``DistlabError`` for an unpaired marker."""
+def released(text: str, labs: int | Collection[int], name: str) -> str:
+    """Remove the marked passages, given the labs' numbers or the last one. A lone marker is a ``DistlabError``."""
+    numbers = range(labs + 1) if isinstance(labs, int) else labs
 
     def passage(found: re.Match[str]) -> str:
-        return found[2] if found[1] and int(found[1]) <= through else ""
+        return found[2] if found[1] and int(found[1]) in numbers else ""
 
     text = _UNRELEASED.sub(passage, text)
     if " UNRELEASED" in text:
@@ -106,21 +117,12 @@ def released(text: str, through: int, name: str) -> str:
     return text
 
 
-def with_assignments(readme: str) -> str:
-    """Return the README of a course's release, whose students follow their assignments instead of the map."""
-    return re.sub(
-        r"Then follow the \[map.*",
-        "`make course` lists your [assignments](docs/labs/assignments.md) and their deadlines.",
-        readme,
-    )
-
-
-def _is_of_later(line: str, through: int) -> bool:
+def _needs_other(line: str, labs: Collection[int]) -> bool:
     """Return whether the line shows a command that needs an unreleased lab."""
     if re.match(r"(\| `)?make demo\b", line):
-        return through < _DEMO_LAB
+        return _DEMO_LAB not in labs
     command = re.match(r"\| `make [^`]*\bLAB=(\d+)", line)
-    return command is not None and int(command[1]) > through
+    return command is not None and int(command[1]) not in labs
 
 
 def without_links(path: str, text: str, is_removed: Callable[[str], bool]) -> str:

@@ -12,6 +12,7 @@ from msgspec import Struct
 
 from distlab.grade.lab import Part
 from distlab.grade.project.layout import is_displaced, lab_names, lab_number, root
+from distlab.grade.project.released import selected_parts
 
 SKIP_NOTE = "> The core path skips"
 """The start of a handout's line that leads a self-learner past a part."""
@@ -92,7 +93,8 @@ def efforts() -> dict[str, Effort]:
     found: dict[str, Effort] = {}
     for name in (name for name in lab_names() if not is_displaced(name)):
         found |= {f"{lab_number(name)}{code}": each for code, each in efforts_of(name).items()}
-    return found
+    selection = selected_parts(root())
+    return {name: found[name] for name in found if selection is None or name in selection}
 
 
 def efforts_of(lab: str) -> dict[str, Effort]:

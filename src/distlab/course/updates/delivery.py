@@ -12,6 +12,7 @@ from distlab.course.publish.install import apply, changes, read_manifest
 from distlab.course.publish.release import MANIFEST
 from distlab.course.updates.edited_files import EditedFile
 from distlab.course.updates.used_names import keep_used_names
+from distlab.grade.project.released import SELECTION
 
 _OURS = ("__pycache__", ".distlab", ".venv")
 """Folders that commands create; they are ignored."""
@@ -45,6 +46,8 @@ def deliver(tree: Mapping[str, bytes], folder: Path, *, source: Path | None = No
     listed = read_manifest(source / MANIFEST) if source else {}
     released = {path: digest for path, digest in listed.items() if path.startswith("labs/")}
     todo = changes(folder, tree, manifest=MANIFEST)
+    if SELECTION in tree:
+        todo = [change for change in todo if not _is_merely_left_out(change.path, tree)]
     digests = read_manifest(folder / MANIFEST)
     kept = [change for change in todo if change.kind == "keep"]
     files = {
@@ -72,6 +75,14 @@ def deliver(tree: Mapping[str, bytes], folder: Path, *, source: Path | None = No
     same = [change.path for change in kept if change.is_old_news]
     unchanged = sum(change.path not in merged for change in kept)
     return Delivery(len(todo) - unchanged, unchanged + len(postponed), same, edited, len(backups))
+
+
+def _is_merely_left_out(path: str, tree: Mapping[str, bytes]) -> bool:
+    """Return whether the path may belong to a part outside the selection, on which the student may have worked."""
+    top, _, rest = path.partition("/")
+    if top == "grading" and "/" in rest:
+        return f"grading/{rest.partition('/')[0]}/__init__.py" not in tree and path not in tree
+    return top in ("labs", "docs") and path not in tree
 
 
 def _lab_modules(folder: Path) -> dict[str, bytes]:

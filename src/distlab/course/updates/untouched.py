@@ -13,6 +13,7 @@ from pathlib import Path
 from distlab.course.publish import install, release
 from distlab.course.publish.lab_readme import README
 from distlab.grade.lab import Lab
+from distlab.grade.loading.offered import offered_parts
 from distlab.grade.project.layout import SHIPPED
 from distlab.grade.project.released import withheld_parts
 from distlab.grade.project.stubs import parts_with_stubs
@@ -69,5 +70,5 @@ def _has_stubs_of_every_part(folder: Path, lab: Lab) -> bool:
     """A manifest also lists the files of a part that the instructor has handed out with its solution."""
     return all(
         any(part.code in parts_with_stubs(folder / f"{module}.py") for module in part.modules)
-        for part in lab.parts
+        for part in offered_parts(lab)
     )

@@ -21,7 +21,7 @@ from distlab.grade.project.layout import (
     is_displaced,
     root,
 )
-from distlab.grade.project.released import Embargo, read_released, withheld_parts
+from distlab.grade.project.released import Embargo, read_released, selected_parts, withheld_parts
 
 
 def latest(embargoes: Iterable[Embargo | None]) -> Embargo | None:
@@ -77,7 +77,7 @@ class Withholding:
         """Return the modules for which the release's reference cannot be used to grade ``part``, or the whole lab.
 
         A module that several parts share is packed without the withheld blocks. It can be used if they do not run,
-        as is known of the ``idle`` parts.
+        as is known of the ``idle`` parts. It is also used, with its stubs, if a selection has no such file.
         """
         if not self.withheld:
             return set()
@@ -87,11 +87,14 @@ class Withholding:
         for each in self._lab.parts:
             for module in each.modules:
                 owners.setdefault(module, set()).add(each.code)
+        folder = self._project / "labs" / self._lab.name
+        has_all_files = selected_parts(self._project) is None
         return {
             module
             for module, codes in owners.items()
             if codes <= self.withheld.keys()
             or not (codes & self.withheld.keys()).isdisjoint(active)
+            if has_all_files or (folder / f"{module}.py").exists()
         }
 
     def fakes(self, part: Part, *, is_own: bool) -> dict[str, Path]:

@@ -10,6 +10,7 @@ from pathlib import Path
 
 from distlab.core.errors import DistlabError
 from distlab.core.overlay import is_packed
+from distlab.grade.project.released import selected_parts
 
 TUTORIAL = "tutorial"
 """The name of the tutorial. It is graded like a lab if it is requested by name, but it is not a lab of the course."""
@@ -138,13 +139,15 @@ def lab_names(*, with_drafts: bool = False, project: Path | None = None) -> list
     """All labs of the course, without the tutorial, ordered by number: ``["lab0_rpc", "lab1_mapreduce", ...]``.
 
     Each has its own number, or :class:`AmbiguousLab` is raised. ``with_drafts`` adds the labs that are graded only on
-    request, which are the drafts and the displaced labs.
+    request: the drafts, the displaced labs, and those outside a release's selection.
     """
     names = by_number(f.parent.name for f in (project or root()).glob("grading/lab*_*/__init__.py"))
     if with_drafts:
         return names
-    drafts = draft_names(project)
-    return [name for name in names if name not in drafts and name == _holder(name, names)]
+    hidden = draft_names(project)
+    if (parts := selected_parts(project or root())) is not None:
+        hidden += [name for name in names if str(lab_number(name)) not in map(lab_of, parts)]
+    return [name for name in names if name not in hidden and name == _holder(name, names)]
 
 
 def _holder(name: str, names: Sequence[str]) -> str:

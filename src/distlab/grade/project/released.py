@@ -3,12 +3,16 @@
 A part is *withheld* if it belongs to an assignment, released or not, whose solutions are not published. A part of
 no assignment is withheld too if its solution would reveal such a part. ``distlab release`` records this in
 :data:`FILE`. A project without that file withholds nothing.
+
+A release, or a directory from ``distlab init``, may have only the files and pages of some parts, its *selection*. These
+are listed in :data:`SELECTION`. It may still have the graders of other labs, which the selected ones use.
 """
 
 from __future__ import annotations
 
 from collections.abc import Mapping
 from pathlib import Path
+from typing import TypeVar
 
 import msgspec
 from msgspec import Struct
@@ -16,10 +20,13 @@ from msgspec import Struct
 from distlab.core.errors import DistlabError
 
 FILE = "grading/released.json"
+SELECTION = "grading/selection.json"
+
+_Content = TypeVar("_Content")
 
 
 class DamagedRelease(DistlabError):
-    """:data:`FILE` cannot be read. Exit code 3."""
+    """:data:`FILE` or :data:`SELECTION` cannot be read. Exit code 3."""
 
 
 class Embargo(Struct, frozen=True):
@@ -50,13 +57,22 @@ class Released(Struct, frozen=True):
 
 def read_released(project: Path) -> Released | None:
     """Return what the release contains, or None if the project is not a release of a course."""
+    return _read(project / FILE, Released)
+
+
+def selected_parts(project: Path) -> list[str] | None:
+    """Return the full names of the parts of the project's selection, or None if it has all parts of its labs."""
+    return _read(project / SELECTION, list[str])
+
+
+def _read(file: Path, kind: type[_Content]) -> _Content | None:
     try:
-        return msgspec.json.decode((project / FILE).read_bytes(), type=Released)
+        return msgspec.json.decode(file.read_bytes(), type=kind)
     except (FileNotFoundError, NotADirectoryError):
         return None
     except (msgspec.DecodeError, UnicodeDecodeError, RecursionError) as error:
         raise DamagedRelease(
-            f"{project / FILE} is damaged ({error}): copy it from the latest release"
+            f"{file} is damaged ({error}): copy it from the latest release"
         ) from None
 
 

@@ -1,0 +1,39 @@
+"""Writes the settings with which editors show a student's files first."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterable
+
+from distlab.grade.lab import Lab
+
+SETTINGS = ".vscode/settings.json"
+_NOT_THE_STUDENTS = ("grading", "src", "tools", "workbench")
+
+
+def with_narrow_search(settings: bytes) -> dict[str, bytes]:
+    """Return the files that keep the graders and the framework out of searches: ripgrep's, and VS Code's settings."""
+    values = json.loads(settings) | {"search.exclude": dict.fromkeys(_NOT_THE_STUDENTS, True)}
+    ignored = "".join(f"/{folder}/\n" for folder in _NOT_THE_STUDENTS)
+    return {SETTINGS: _text(values).encode(), ".ignore": ignored.encode()}
+
+
+def with_nested_files(settings: str, labs: Iterable[Lab]) -> str:
+    """Return VS Code's settings, in which the first file of each part has the part's other files below it.
+
+    The rules match names in any directory. They leave out a file that several parts share, and one that leads a part.
+    """
+    nested: dict[str, dict[str, None]] = {}
+    for lab in labs:
+        owners = [module for part in lab.parts for module in part.modules]
+        firsts = {part.modules[0] for part in lab.parts}
+        for first, *others in (part.modules for part in lab.parts):
+            own = [f"{m}.py" for m in others if owners.count(m) == 1 and m not in firsts]
+            nested.setdefault(f"{first}.py", {}).update(dict.fromkeys(own))
+    patterns = {first: ", ".join(others) for first, others in sorted(nested.items()) if others}
+    values = {"explorer.fileNesting.enabled": True, "explorer.fileNesting.patterns": patterns}
+    return _text(json.loads(settings) | values)
+
+
+def _text(values: object) -> str:
+    return json.dumps(values, indent=2) + "\n"
