@@ -194,3 +194,17 @@ def test_no_fake_has_a_line_of_a_solution() -> None:
     files = PROJECT.glob("grading/*/fakes/*.py")
     tree = {file.relative_to(PROJECT).as_posix(): file.read_bytes() for file in files}
     assert list(map(str, leaks(PROJECT, tree))) == []
+
+
+def test_a_students_own_stub_does_not_make_a_later_part_unwritten(tmp_path, monkeypatch) -> None:
+    lab, part = parts()["2D1"]
+    shutil.copytree(PROJECT / "labs" / lab.name, tmp_path / "labs" / lab.name)
+    (tmp_path / "grading").symlink_to(PROJECT / "grading")
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    withheld = edition_withholding("2D1 2D2").withheld
+    fill_in(tmp_path, {"2D1"})
+    assert Withholding(tmp_path, lab, withheld).waiting(part)["RF-L1"] == ("2D2",)
+    fill_in(tmp_path, {"2D1", "2D2"})
+    with (tmp_path / "labs" / lab.name / "raft.py").open("a") as file:
+        file.write("\n\ndef dump():\n    raise NotImplementedError('todo')\n")
+    assert Withholding(tmp_path, lab, withheld).waiting(part) == {}

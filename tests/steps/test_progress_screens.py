@@ -98,3 +98,14 @@ def test_a_damaged_record_of_the_steps_is_replaced(student, content):
     (student.project / ".distlab/steps.json").write_bytes(content)
     screen(student, EXTENDS - 1, has_stubs=True)
     assert "to do 5" in screen(student, EXTENDS)
+
+
+def test_a_failed_step_on_the_way_hides_the_promises_of_later_steps(student):
+    screen(student, EXTENDS - 1, has_stubs=True)
+    screen(student, EXTENDS)
+    edit(student, "client", "class Client", "limit = 3\n\n\nclass Client")
+    assert "to do 5" in screen(student, EXTENDS)
+    edit(student, "server", "def on_start(self)", "def on_start(self, unused=0)")
+    shown = screen(student, EXTENDS)
+    assert "FAIL 5" in shown
+    assert FAILURE.code not in shown

@@ -62,5 +62,7 @@ def test_all_steps_pass_once_the_files_that_they_ask_for_are_written(release, tm
     student.written.clear()
     student.write_steps(1)
     student.save()
-    assert re.search(r"(ok|later) +1 ", output_of(student.project, "grade", f"--part={name}", code=1))
+    assert re.search(
+        r"(ok|later) +1 ", output_of(student.project, "grade", f"--part={name}", code=1)
+    )
     assert f"{name}, step" in output_of(student.project, "hint")

@@ -92,10 +92,10 @@ def test_an_earlier_part_is_graded_again_after_a_shared_file_changes(tmp_path):
     file = student.folder / "raft.py"
     correct = file.read_text()
     file.write_text(correct.replace("election.on_pre_vote(self, request, sender)", PRE_VOTE_BUG))
-    for _ in range(2):
+    for words in ("Grading 2D1 again", "2D1 still fails"):
         report = said(student, "grade --part 2d3", 0)
-        assert "Grading 2D1 again" in report
-        assert "BROKEN" in report
+        assert words in report
+        assert ("BROKEN" in report) == ("again" in words)
         assert " next " not in report
     file.write_text(correct)
     report = said(student, "grade --part 2d3", 0)

@@ -41,13 +41,13 @@ def next_stub(lab: Lab, part: str) -> Stub | None:
     results = [of for _, of in in_working_order(graded) if of.code.startswith(part)]
     if any(broken(of) or broken(of.together or of) for of in results):
         return None
-    results = [of for of in results if not (of.is_passed and have_changed([of]))]
-    unfinished = (of for of in results if not of.is_passed)
+    results = [of for of in results if not (of.is_settled and have_changed([of]))]
+    unfinished = (of for of in results if not of.is_settled)
     current = next(unfinished, None)
     # A student with another design may leave unused stubs in a finished part.
     sizes = {of.code: len(of.promises) for of in lab.parts}
     finished = {
-        of.code for of in results if of.is_passed and len(of.promises) == sizes.get(of.code)
+        of.code for of in results if of.is_settled and len(of.promises) == sizes.get(of.code)
     }
     prefix = current.code if current else part
     stubs = [s for s in stubs_of(lab.name) if s.part.startswith(prefix) and s.part not in finished]

@@ -28,6 +28,7 @@ from distlab.course.assignments.deadlines import describe_late_policy
 from distlab.course.assignments.loading import load_course
 from distlab.course.assignments.model import Assignment, Course
 from distlab.course.classroom.submissions import ARCHIVES, read
+from distlab.course.pages.states import not_graded_in
 from distlab.course.publish.install import MANIFEST
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import find_lab_name, lab_of, root
@@ -85,7 +86,8 @@ def submit(assignment: str, lab: str, output: Path | None) -> int:
         screen.say(adapt_commands("  it has not been graded here; run make grade"), "odd")
     else:
         screen.say(
-            f"  last graded here: {report.earned}/{report.points} points with practice seeds", "dim"
+            f"  last graded here: {report.earned}/{report.points} points with practice seeds{not_graded_in(report)}",
+            "dim",
         )
         if have_changed(part for each in report.labs for part in each.parts):
             screen.say(adapt_commands(f"  {_CHANGED}; run make grade"), "odd")
@@ -123,7 +125,7 @@ def _describe(screen: Screen, assignment: Assignment, report: Report | None) -> 
     graded = [part.code for part in results.parts]
     if graded:
         say(
-            f"last graded here: {results.earned}/{assignment.total} points with practice seeds",
+            f"last graded here: {results.earned}/{assignment.total} points with practice seeds{not_graded_in(results)}",
             "dim",
         )
     command = adapt_commands(f"make grade ASSIGNMENT={assignment.id}")

@@ -19,7 +19,7 @@ import click
 from msgspec.structs import replace
 
 from distlab import __version__
-from distlab.cli.earlier_parts import grade_outdated_parts
+from distlab.cli.earlier_parts import outdated_parts
 from distlab.cli.program import PASSED, NotReady, usage
 from distlab.cli.progress import forget_mended, note_open_steps, remember, stub_behind
 from distlab.cli.results_screen import Failure as Failure
@@ -36,7 +36,7 @@ from distlab.cli.untouched_steps import with_untouched_steps
 from distlab.core import source
 from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
-from distlab.course.pages.states import is_done
+from distlab.course.pages.states import is_settled
 from distlab.course.publish.first_task import with_untouched_parts
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import root
@@ -194,8 +194,17 @@ class _Watch:
             "all runs" if request.runs is None else f"quick: {plural(request.runs, 'run')} per part"
         )
         self._finished(report, runs, began)
-        if self.is_whole and not request.promise:
-            grade_outdated_parts(self.screen, request, report, self.children)
+        if self.is_whole and not request.promise and (others := outdated_parts(request, report)):
+            self._grade_again(others, began)
+
+    def _grade_again(self, request: Request, began: float) -> None:
+        """Grade the parts whose files have changed since they passed. If one fails now, show it instead."""
+        with contextlib.suppress(DistlabError):
+            with self.screen.working("grading the earlier parts"):
+                report = grade(request)
+            remember(report)
+            if not is_settled(report):
+                self._finished(report, "another part that uses your files", began)
 
     def _finished(self, report: Report, runs: str, began: float) -> None:
         forget_mended(report)
@@ -224,7 +233,7 @@ class _Watch:
             self.failures = self._failures(with_untouched_steps(self.report))
             if self.is_whole:
                 remember(self.report)
-        if not self.is_whole and all(is_done(lab) and lab.points for lab in report.labs):
+        if not self.is_whole and report.points and is_settled(report):
             screen.say(adapt_commands("  next     Try all runs: press a, or run make grade"))
         which = f"failure {self.at + 1} of {len(self.failures)}; " * (len(self.failures) > 1)
         screen.say(f"  {which}{self.status}. Waiting for a save.", "dim")

@@ -7,7 +7,7 @@ from contextlib import ExitStack
 from typing import TYPE_CHECKING
 
 from distlab.cli.terminal.screen import Screen
-from distlab.course.pages.states import BROKEN
+from distlab.course.pages.states import BROKEN, points_of
 from distlab.grader.processes.runner import Step
 
 if TYPE_CHECKING:
@@ -75,7 +75,7 @@ def verdict_so_far(step: Step) -> str:
     """Return a part's result so far, such as ``7/12 points, broken: RF-S1 +2``."""
     part = step.finished
     lost = step.lost if part is None else [p.code for p in part.promises if p.state in BROKEN]
-    said = [] if part is None else [f"{part.earned}/{part.points} points"]
+    said = [] if part is None else [points_of(part)]
     if lost:
         said.append(f"broken: {lost[0]}{f' +{len(lost) - 1}' if lost[1:] else ''}")
     return ", ".join(said)

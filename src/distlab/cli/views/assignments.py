@@ -17,7 +17,7 @@ from distlab.course.assignments.deadlines import (
     describe_time_left,
 )
 from distlab.course.assignments.model import Assignment, Course
-from distlab.course.pages.states import broken, is_done, points_of, status
+from distlab.course.pages.states import broken, is_done, not_graded_in, points_of, status
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import TUTORIAL, is_displaced
 from distlab.grader.reports.result import LabResult, Report, failing_together
@@ -116,7 +116,9 @@ class CoursePage:
         if assignment.id in self.solutions:
             said.append("solutions are published")
         if (results := results_of(assignment, self.report)).parts:
-            said.append(f"last graded here: {results.earned}/{assignment.total} points")
+            said.append(
+                f"last graded here: {results.earned}/{assignment.total} points{not_graded_in(results)}"
+            )
             if have_changed(results.parts):
                 said.append("your files have changed since then")
         return "; ".join(said)
@@ -144,7 +146,7 @@ class CourseOverview:
                 *_lines(f"{heading(assignment)}, {deadline(assignment)}", width, "", "  "),
             ]
             lines += progress_lines(results, "    ", *status(results), width)
-        points = f"  {report.earned}/{report.points} points in {seconds(report.seconds)}."
+        points = f"  {report.earned}/{report.points} points in {seconds(report.seconds)}{not_graded_in(report)}."
         lines += [Text(), joined((points, "head"), f"  {self._next(graded)}")]
         if later := [each.id for each in assignments if not results_of(each, report).parts]:
             text = f"Not released yet: {', '.join(later)}. All deadlines: make course"

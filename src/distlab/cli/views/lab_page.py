@@ -13,6 +13,7 @@ from distlab.course.pages.states import (
     BROKEN,
     WORDS,
     broken,
+    earned_of,
     how_looked,
     is_done,
     points_of,
@@ -259,7 +260,7 @@ def promise_lines(promise: PromiseResult, width: int) -> list[Text]:
     evidence = how_looked(promise)
     left = 2 + STATE + POINTS + CODE
     texts = wrapped(promise.title, width - left - EVIDENCE - 1)
-    points = f"{'-' if promise.state is State.NOT_GRADED else promise.earned}/{promise.points}"
+    points = earned_of(promise)
     space = width - left - EVIDENCE
     lines = [
         joined(

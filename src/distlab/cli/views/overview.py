@@ -11,6 +11,7 @@ from distlab.course.pages.states import (
     is_done,
     is_graded_apart,
     named_parts,
+    not_graded_in,
     short_name,
     status,
 )
@@ -49,7 +50,7 @@ class Overview:
         if others := [lab.argument for lab in report.labs if not is_started(lab)]:
             text = f"not started: lab{'s' * (len(others) > 1)} {', '.join(others)}"
             lines += [styled(line, "dim") for line in wrapped(text, width, "  ")]
-        points = f"  {report.earned}/{report.points} points in {seconds(self.took)}."
+        points = f"  {report.earned}/{report.points} points in {seconds(self.took)}{not_graded_in(report)}."
         if self.suggestion is not None and not any(map(_is_in_progress, started)):
             return [*lines, Text(), styled(points, "head"), *self.suggestion.render(width)]
         lines += [Text(), joined((points, "head"), f"  {self._next()}")]

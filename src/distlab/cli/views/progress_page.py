@@ -9,6 +9,7 @@ from distlab.cli.views.assignments import results_of
 from distlab.course.assignments.deadlines import describe_due
 from distlab.course.assignments.model import Course
 from distlab.course.pages.lab_tables import STYLE, labs_of
+from distlab.course.pages.states import not_graded_in
 from distlab.grader.reports.result import (
     Report,
 )
@@ -25,7 +26,7 @@ def progress_page(
             sum(found.earned for _, found in results),
             sum(found.points for _, found in results),
         )
-        title = f"{escape(course.name)}: {earned} of {total} points in the graded parts"
+        title = f"{escape(course.name)}: {earned} of {total} points in the graded parts{not_graded_in(report)}"
         rows = (
             f"<tr><td>{escape(each.id)}<td>{found.earned if found.parts else '-'}/{each.total or '-'}"
             f"<td>due {describe_due(each.due)}<td>{escape(each.title)} ({', '.join(each.parts)})</tr>\n"

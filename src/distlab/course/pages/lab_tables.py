@@ -8,6 +8,7 @@ from html import escape
 from distlab.course.messages import plural, seconds
 from distlab.course.pages.states import (
     WORDS,
+    earned_of,
     how_looked,
     is_graded_apart,
     short_name,
@@ -106,6 +107,6 @@ def _diagnosis(broken: Break, pictures: Container[str]) -> str:
 def _row(promise: PromiseResult, more: str) -> str:
     word, style = WORDS[promise.state]
     return (
-        f'<tr><td class="{style}">{word}<td>{promise.earned}/{promise.points}<td class="dim">{escape(promise.code)}'
+        f'<tr><td class="{style}">{word}<td>{earned_of(promise)}<td class="dim">{escape(promise.code)}'
         f'<td>{escape(promise.title)}{more}<td class="dim">{escape(how_looked(promise))}</tr>\n'
     )

@@ -85,7 +85,14 @@ def is_graded_apart(report: Report, lab: LabResult) -> bool:
     return is_theirs and is_done(lab) and has_several and is_unchecked
 
 
-def _promises(of: LabResult | PartResult) -> list[PromiseResult]:
+def is_settled(report: Report) -> bool:
+    """Return whether every promise has passed, or is not graded yet."""
+    return all(part.is_settled for lab in report.labs for part in lab.parts)
+
+
+def _promises(of: Report | LabResult | PartResult) -> list[PromiseResult]:
+    if isinstance(of, Report):
+        return [promise for lab in of.labs for promise in _promises(lab)]
     parts = of.parts if isinstance(of, LabResult) else (of,)
     return [promise for part in parts for promise in part.promises]
 
@@ -119,13 +126,26 @@ def how_looked(promise: PromiseResult) -> str:
     return plural(promise.runs, "run")
 
 
-def points_of(graded: LabResult | PartResult, where: str = "") -> str:
+def earned_of(promise: PromiseResult) -> str:
+    return f"{'-' if promise.state is State.NOT_GRADED else promise.earned}/{promise.points}"
+
+
+def _later(graded: Report | LabResult | PartResult) -> int:
+    return sum(each.points for each in _promises(graded) if each.state is State.NOT_GRADED)
+
+
+def not_graded_in(graded: Report | LabResult | PartResult) -> str:
+    """Return what follows a sum that includes such points, as in ``, 12 not graded yet``."""
+    return f", {later} {State.NOT_GRADED}" if (later := _later(graded)) else ""
+
+
+def points_of(graded: Report | LabResult | PartResult, where: str = "") -> str:
     """Return the points, such as ``18/18 points, 12 not graded yet``. Those of later weeks are not lost."""
-    later = sum(promise.points for promise in with_state(graded, State.NOT_GRADED))
+    later = _later(graded)
     points = f"{graded.earned}/{graded.points - later} points{where}"
     if later and later == graded.points:
         return f"{later} points{where} {State.NOT_GRADED}"
-    return f"{points}, {later} {State.NOT_GRADED}" if later else points
+    return points + not_graded_in(graded)
 
 
 def why_unknown(promise: PromiseResult) -> str:

@@ -22,6 +22,7 @@ from distlab.grade.project.layout import (
     root,
 )
 from distlab.grade.project.released import Embargo, read_released, withheld_parts
+from distlab.grade.project.stubs import parts_with_stubs
 
 
 def latest(embargoes: Iterable[Embargo | None]) -> Embargo | None:
@@ -136,8 +137,13 @@ class Withholding:
         return [other for other in self.required(part) if not self.is_written(other)]
 
     def is_written(self, part: Part) -> bool:
-        """Return whether the modules that the student's design uses have none of this part's stubs."""
-        return part.code not in self._unwritten
+        """Return whether the modules that the student's design uses have none of this part's stubs.
+
+        A stub of the student's own, which names no part, does not count.
+        """
+        files = [self._project / "labs" / self._lab.name / f"{m}.py" for m in part.modules]
+        has_no_stub = all(f.is_file() and part.code not in parts_with_stubs(f) for f in files)
+        return has_no_stub or part.code not in self._unwritten
 
     @cached_property
     def _unwritten(self) -> set[str]:
