@@ -29,7 +29,7 @@ _SIZE = re.compile(r"<!-- size: (\d+) -->")
 def with_labs(markdown: str) -> str:
     """Return the page with its placeholders replaced."""
     markdown = _SIZE.sub(lambda found: _size(load_lab(found[1])), markdown)
-    return markdown.replace("<!-- broken run -->", broken_run())
+    return re.sub("<!-- broken run -->", lambda _: broken_run(), markdown)
 
 
 def broken_run() -> str:

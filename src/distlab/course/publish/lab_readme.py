@@ -85,7 +85,7 @@ def _readme(
             "",
             "## Other files",
             "",
-            "None of the parts above has a stub in these files.",
+            "These files are complete, or belong to parts that are not listed above.",
             "",
         ]
         lines.append(_listed(others))

@@ -62,7 +62,7 @@ def _files_of(docs: Tree, chosen: Sequence[tuple[Lab, Part]]) -> set[str]:
         if target not in every_handout and (not is_of_a_lab or target.startswith(own)):
             kept.add(target)
     kept &= texts.keys()
-    written = "\n".join(texts[page] for page in kept)
+    written = "\n".join(texts[page] for page in kept - {"index.md"})  # the entry page replaces it
     for path in (path.removeprefix("docs/") for path in docs if not path.endswith(".md")):
         # An example may consist of several files, of which a page names only one.
         is_in_example = re.match("examples/.+/", path)
