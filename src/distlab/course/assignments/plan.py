@@ -12,6 +12,7 @@ PLANS = (
     "capstone",
     "replication",
     "data",
+    "mapreduce-raft",
     "raft",
     "tasks",
     "tail",
