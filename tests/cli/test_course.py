@@ -101,7 +101,7 @@ def test_course_lists_all_assignments(release: Toy) -> None:
     assert (
         "CS <b>425</b> hw1: RPC [bold] parts 0A (40) points 40 due Wed 2020-02-05 23:59 CST" in text
     )
-    assert "if late 10% off per day status past due" in text
+    assert "if late 10% off per day (a day is 24 hours) status past due" in text
     assert "hw3 parts 2D due Tue 2120-03-05" in text
     assert "status not released yet" in text
 

@@ -18,6 +18,7 @@ from distlab.course.assignments.model import LatePolicy, names_that_select
 from distlab.course.assignments.plan import PLANS, plan_text
 from distlab.course.assignments.points import spread
 from distlab.course.publish.dependencies import check_dependencies
+from distlab.course.teaching.route import handout_of
 from distlab.grade.solution import lab_names, load_lab, root
 from distlab.grader.engine.together import parts_to_run_together
 from distlab.grader.reports.result import PartResult, PromiseResult, State
@@ -241,8 +242,9 @@ def test_deadlines_are_described() -> None:
     assert describe_time_left(due, due.replace(day=13)) == "in 23 hours"
     assert describe_time_left(due, due + timedelta(days=3, hours=5)) == "3 days ago"
     assert describe_late_policy(LatePolicy(2.5, 1, 4)) == (
-        "2.5% off per day after 1 free day; no points after 4 days"
+        "2.5% off per day after 1 free day; no points after 4 days (a day is 24 hours)"
     )
+    assert describe_late_policy(LatePolicy(0, 0, 1)).endswith("1 day (a day is 24 hours)")
     assert describe_late_policy(LatePolicy()) == "no penalty"
 
 
@@ -262,6 +264,23 @@ def test_a_plan_has_the_weeks_of_its_page(name: str) -> None:
         assert list(assignment.parts) == [p for p in parts if names & {*names_that_select(p)}]
         due = datetime(2028, 2, 6, 23, 59) + timedelta(weeks=int(rows[-1][0]))
         assert assignment.due.replace(tzinfo=None) == due
+
+
+def test_each_link_to_a_part_opens_its_handout() -> None:
+    page = (root() / "docs/instructors/course.md").read_text()
+    handouts = {
+        lab.name_of(part): handout_of(lab.number, part)
+        for lab in map(load_lab, lab_names())
+        for part in lab.parts
+    }
+    links = re.findall(r"\[(\d+[A-Z][\dA-Z, ]*)\]\(\.\./([^)#]+)", page)
+    assert links
+    assert [
+        (name, target)
+        for text, target in links
+        for name, handout in handouts.items()
+        if {*text.split(", ")} & {*names_that_select(name)} and target != handout
+    ] == []
 
 
 def test_a_plan_is_valid_if_the_clocks_change_at_its_deadline() -> None:

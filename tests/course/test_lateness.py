@@ -111,3 +111,28 @@ def test_the_late_window_closes_when_work_stops_earning_points(day):
 def test_only_an_accepted_time_zone_is_suggested(name, advice):
     assert re.findall(r"mean (.*)\?", zone_advice(name)) == advice
     assert all(map(find_zone, advice))
+
+
+@pytest.mark.parametrize("heading", ["name", "identifier"])
+@pytest.mark.parametrize("identifier", ["Sample, Bo", "B0123", "20270012", "Bo@Example.org"])
+@pytest.mark.parametrize("stored_name", ["", "Foxy"])
+def test_a_late_table_may_use_a_classroom_identifier(tmp_path, heading, identifier, stored_name):
+    roster = f'identifier,github_username,github_id,name\n"{identifier}",fox7,502,Foxy'
+    (row,) = Roster(roster.encode()).students
+    record = student(None, stored_name or row.name, ids=tuple(row.ids))
+    assert policy(tmp_path, f'{heading},days late\n"{identifier}",2').of(record)[1] == 20
+
+
+@pytest.mark.parametrize(
+    ("due", "submitted", "extension", "days"),
+    [
+        ("2027-11-06 20:00", "2027-11-07 19:00", 0, 1),
+        ("2027-11-06 20:00", "2027-11-07 19:30", 0, 2),
+        ("2027-11-06 20:00", "2027-11-07 19:30", 1, 1),
+        ("2027-03-13 20:00", "2027-03-14 20:30", 0, 1),
+    ],
+)
+def test_a_day_has_24_hours_when_the_clocks_change(due, submitted, extension, days):
+    deadline = datetime.fromisoformat(due).replace(tzinfo=CHICAGO)
+    late = Lateness(days_after(datetime.fromisoformat(submitted), deadline), extension)
+    assert late.counted(0) == days

@@ -124,3 +124,32 @@ def test_missing_students_are_listed_and_groups_expand_to_their_members() -> Non
     assert (bob.name, bob.files) == ("Bob", {"x": b""})
     assert (eve.name, eve.refused) == ("Eve", NOTHING)
     assert mallory.remarks == ("not in the class list",)
+
+
+CLASSROOM = "identifier,github_username,github_id,name\n"
+
+
+@pytest.mark.parametrize(
+    ("table", "name"),
+    [
+        (CLASSROOM + '"Example, Ann",owl42,501,', "Example, Ann"),
+        (CLASSROOM + '"Sample, Bo",fox7,502,Foxy', "Sample, Bo"),
+        (CLASSROOM + ",fox7,502,Foxy", "Foxy"),
+        (CLASSROOM + ",Fox7,502,", "Fox7"),
+        ("github_username,roster_identifier\nfox7,Émile Zola", "Émile Zola"),
+        ("email,points\nAda@Example.org,", "Ada@Example.org"),
+        ("identifier,github,name\nx7,ada,Ada Lovelace", "Ada Lovelace"),
+    ],
+)
+def test_a_student_has_the_name_that_the_instructor_typed(table: str, name: str) -> None:
+    assert [student.name for student in Roster(table.encode()).students] == [name]
+
+
+def test_a_github_profile_name_is_only_weak_evidence() -> None:
+    roster = Roster(
+        f"{CLASSROOM}Ann Example,owl42,1,\nS2,fox7,2,Ann Example\nS3,elk,3,Cy Young".encode()
+    )
+    found = [Submission(name, {name: b""}) for name in ("Ann Example", "Cy Young")]
+    ann, bo, cy = listed(found, roster)
+    assert (list(ann.files), bo.refused, list(cy.files)) == (["Ann Example"], NOTHING, ["Cy Young"])
+    assert cy.remarks[0].startswith("check the match")

@@ -120,7 +120,7 @@ def describe_time_left(due: datetime, now: datetime) -> str:
 
 
 def describe_late_policy(policy: LatePolicy) -> str:
-    """Return a phrase such as ``10% off per day; no points after 3 days``."""
+    """Return a phrase such as ``10% off per day; no points after 3 days (a day is 24 hours)``."""
     if policy.max_days == 0:
         return "no points"
     text = f"{policy.percent_per_day:g}% off per day" if policy.percent_per_day else "no penalty"
@@ -128,6 +128,8 @@ def describe_late_policy(policy: LatePolicy) -> str:
         text += f" after {_count(policy.free_days, 'free day')}"
     if policy.max_days is not None:
         text += f"; no points after {_count(policy.max_days, 'day')}"
+    if policy.percent_per_day or policy.max_days:
+        text += " (a day is 24 hours)"
     return text
 
 

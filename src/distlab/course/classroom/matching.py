@@ -113,6 +113,9 @@ class Matcher:
             fitting = [one for one in fitting if agree(one.name, name)] or fitting
         named = self._roster.by_name.get(spelt(name)) or self._by_value.get(name.lower(), [])
         similar = {s for one in spellings(name) for s in self._roster.by_spelling.get(one, ())}
+        for kind, _, value in (one.partition(" ") for one in ids):
+            if kind in ("sid", "email"):  # a table may have these in its column of names
+                similar.update(self._roster.by_name.get(spelt(value), ()))
         for evidence, found in (
             (Evidence.ID, fitting),
             (Evidence.NAME, named),

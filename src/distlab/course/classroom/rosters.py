@@ -89,6 +89,13 @@ class Roster:
             return "canvas"
         return "moodle" if self.has("most") else ""
 
+    @cached_property
+    def _has_profile_names(self) -> bool:
+        """Whether this is GitHub Classroom's roster, in which the instructor chose ``identifier``, and the students
+        chose ``name``.
+        """
+        return {"identifier", "githubid"} <= set(map(squeezed, self.headings))
+
     def _student(self, row: int) -> Listed | None:
         """Return the student in a row, or None for empty rows, separator lines, comments, totals and repeated
         headings.
@@ -103,7 +110,8 @@ class Roster:
         )
         if cells[0].startswith("# ") or (not ids and (is_above or squeezed(name) in _NO_STUDENTS)):
             return None
-        name = name or min(ids, default="").partition(" ")[2]
+        if not name and (key := min(ids, default="").partition(" ")[2]):
+            name = next((cell for cell in cells if cell.lower() == key), key)
         if not name:
             self.nameless += [row] if self.students or self.platform != "canvas" else []
             return None
@@ -131,6 +139,8 @@ class Roster:
     def _name(self, row: int) -> str:
         """Return the full name. If there is a surname column, ``name`` may hold the first name, and vice versa."""
         name, first, last = (self.cell(row, kind) for kind in ("name", "first", "last"))
+        if self._has_profile_names:
+            return self.cell(row, "number") or name
         if self.columns.keys().isdisjoint(_IDENTIFYING):
             return self.cell(row, "group")
         if name and ((first and last) or set(words(first or last)) < set(words(name))):
@@ -155,7 +165,8 @@ class Roster:
 
     @cached_property
     def by_spelling(self) -> dict[str, list[Listed]]:
-        return self.index(lambda student: spellings(student.name))
+        kind = "name" if self._has_profile_names else ""
+        return self.index(lambda one: spellings(one.name) | spellings(self.cell(one.row, kind)))
 
     @cached_property
     def by_group(self) -> dict[str, list[Listed]]:
