@@ -57,6 +57,9 @@ def test_files_are_utf8_and_the_terminal_keeps_its_encoding(
     }
     output = subprocess.check_output([sys.executable, "-c", code, argument], env=environment)
     assert (output == b"1 iso8859-1\n") == restarts
+    environment["PYTHONUTF8"] = "0"
+    output = subprocess.check_output([sys.executable, "-c", code, argument], env=environment)
+    assert (output == b"1 iso8859-1\n") == restarts
     environment.pop("DISTLAB_ROOT", None)
     outside = subprocess.check_output([sys.executable, "-c", code], env=environment, cwd="/")
     assert b"iso8859" not in outside

@@ -29,13 +29,13 @@ def main() -> int:
 
 
 def _restart_in_utf8_mode() -> None:
-    """In a locale such as Latin-1 or GBK, replace this process with one in Python's UTF-8 mode.
+    """In a locale such as ASCII or GBK, replace this process with one in UTF-8 mode, despite ``PYTHONUTF8=0``.
 
     The project's files are in UTF-8, and our processes exchange paths as text, so they must all use one encoding.
     Python cannot change it after it has started.
     """
     encoding = sys.getfilesystemencoding()
-    if encoding == "utf-8" or os.environ.get("PYTHONUTF8"):
+    if encoding == "utf-8" or os.environ.get("PYTHONUTF8") == "1":
         return
     from distlab.grade.project.layout import enclosing_project
 

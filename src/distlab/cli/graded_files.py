@@ -80,7 +80,7 @@ def _helpers(files: Sequence[Path]) -> list[Path]:
     found = list(files)
     for file in found if unused else ():  # the loop appends to the list
         with suppress(OSError):
-            words = set(re.findall(r"\w+", file.read_text(errors="replace")))
+            words = set(re.findall(r"\w+", file.read_text(errors="replace", encoding="utf-8")))
             found += [each for each in unused if _name(each) in words and each not in found]
     return found[len(files) :]
 

@@ -219,7 +219,10 @@ def _loaded_anew(lab_name: str) -> Lab:
 def _runs(pictures: Mapping[str, Path]) -> tuple[dict[str, str], dict[str, str]]:
     """Return the ``pictures`` and ``counterexamples`` fields of :class:`Graded`."""
     return (
-        {f"pictures/{name}.html": page.read_text() for name, page in pictures.items()},
+        {
+            f"pictures/{name}.html": page.read_text(encoding="utf-8")
+            for name, page in pictures.items()
+        },
         {name: msgspec.json.encode(counterexample.load(name)).decode() for name in pictures},
     )
 

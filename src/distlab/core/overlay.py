@@ -105,7 +105,7 @@ def code_of(name: str, file: Path) -> CodeType:
 
 def packed(files: Iterable[Path]) -> bytes:
     """Return the contents of a pack with these files. Saved as ``folder.pack``, it replaces their directory."""
-    return packed_texts({file.name: file.read_text() for file in files})
+    return packed_texts({file.name: file.read_text(encoding="utf-8") for file in files})
 
 
 def packed_texts(texts: dict[str, str]) -> bytes:
@@ -121,7 +121,7 @@ def packed_code(file: str) -> CodeType:
 
 def text_of(file: Path) -> str:
     """Return a module's source from its file or from a pack. Raise ``KeyError`` if neither has it."""
-    return file.read_text() if file.exists() else _unpacked(file.parent)[file.name]
+    return file.read_text(encoding="utf-8") if file.exists() else _unpacked(file.parent)[file.name]
 
 
 def modules_in(folder: Path) -> list[Path]:

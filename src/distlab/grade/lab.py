@@ -686,7 +686,9 @@ class Solution:
         for file in sorted(map(Path, self.others)):
             if file.stem in borrowed:
                 own = self.source_of(file.stem)
-                if not own.is_file() or own.read_text(errors="replace") != text_of(file):
+                if not own.is_file() or own.read_text(
+                    errors="replace", encoding="utf-8"
+                ) != text_of(file):
                     found.append(file.stem)
         return tuple(found)
 

@@ -11,7 +11,7 @@ def idle_with_reason(lab: Any, solution: str = "reference") -> dict[tuple[str, s
     """Return the reason for each listed (module, function, statement)."""
     directory = import_module("distlab.grade.solution").solutions_folder(lab.name)
     file = directory / solution / "idle.toml"
-    listed = tomllib.loads(file.read_text()) if file.exists() else {}
+    listed = tomllib.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
     return {
         (module, function, statement): reason
         for module, functions in listed.items()

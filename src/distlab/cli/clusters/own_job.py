@@ -151,7 +151,7 @@ def _run(screen: Screen, host: str, jobs: Jobs, solution: str, command: JobComma
         if isinstance(prepared, SubmittedJob):
             cluster = own_folder() / "live" / host
             with contextlib.suppress(OSError):  # the cluster may belong to another project
-                screen.say(f"  status page: {(cluster / 'page').read_text()}")
+                screen.say(f"  status page: {(cluster / 'page').read_text(encoding='utf-8')}")
             summary = _follow(screen, prepared, folder)
         else:
             with status_page(lab, folder, True, False, command.port) as (page, addresses):

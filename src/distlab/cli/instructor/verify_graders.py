@@ -198,7 +198,7 @@ def verify_graders(
             for name in names
         ]
         file = root() / "docs/labs/kill-matrix.md"
-        before = file.read_text() if file.exists() else ""
+        before = file.read_text(encoding="utf-8") if file.exists() else ""
         write(file, kill_matrix_page(labs, whole=not quick, before=before))
     graded = sum(map(len, kills.values()))
     click.echo(f"{graded} mutants graded, {scenarios:,} scenarios with correct solutions")

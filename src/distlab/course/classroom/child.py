@@ -84,7 +84,7 @@ def main() -> int:
             for file in sorted(place.glob(".distlab/runs/*.json"))
         ]
         traces = {
-            file.name.removesuffix(".trace.jsonl"): file.read_text()
+            file.name.removesuffix(".trace.jsonl"): file.read_text(encoding="utf-8")
             for file in sorted(place.glob(".distlab/runs/*.trace.jsonl"))
             if file.stat().st_size <= LARGEST_TRACE
         }

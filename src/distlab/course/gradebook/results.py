@@ -338,7 +338,7 @@ def _from_page(folder: Path) -> Record | None:
     submission.
     """
     try:
-        page = (folder / "index.html").read_text()
+        page = (folder / "index.html").read_text(encoding="utf-8")
     except (OSError, UnicodeDecodeError):
         return None
     title, why = _TITLE.search(page), _NO_POINTS.search(page)

@@ -69,7 +69,7 @@ def known_bugs(lab_name: str) -> tuple[Mutant, ...]:
 def classics() -> dict[str, dict[str, dict[str, str]]]:
     """Return the title and description of each featured bug, by lab and mutant. Student releases have none."""
     file = root() / "grading" / "classics.toml"
-    return tomllib.loads(file.read_text()) if file.exists() else {}
+    return tomllib.loads(file.read_text(encoding="utf-8")) if file.exists() else {}
 
 
 def exhibited(lab_name: str, most: int | None) -> list[Mutant]:

@@ -40,7 +40,7 @@ def files_of(quiz: Quiz) -> dict[str, bytes]:
 
 
 def _document(title: str, sections: Iterable[str]) -> bytes:
-    style = files(__package__).joinpath("pages.css").read_text()
+    style = files(__package__).joinpath("pages.css").read_text(encoding="utf-8")
     return (
         f'<!doctype html><html lang="en"><meta charset="utf-8">{MARK.decode()}'
         """<meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">"""

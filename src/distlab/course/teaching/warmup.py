@@ -87,7 +87,7 @@ def _read(lab_name: str) -> _File:
     if not file.exists():
         return _File(())
     try:
-        found = msgspec.convert(tomllib.loads(file.read_text()), _File)
+        found = msgspec.convert(tomllib.loads(file.read_text(encoding="utf-8")), _File)
     except (tomllib.TOMLDecodeError, msgspec.ValidationError) as error:
         raise HarnessBug(f"{file.relative_to(root())}: {error}") from None
     for question in found.question:

@@ -230,7 +230,7 @@ def _link_nodes(cluster: Cluster, nodes: Path, data: Path) -> None:
 def _written(file: Path, text: str) -> Iterator[None]:
     """Create a file that exists only for the duration of the ``with`` block."""
     draft = file.with_suffix(".new")
-    draft.write_text(text)
+    draft.write_text(text, encoding="utf-8")
     draft.replace(file)  # a client that waits for the file must not read it half written
     try:
         yield

@@ -46,7 +46,8 @@ def prometheus(url: str, folder: Path, prepare: Callable[[], None]) -> Iterator[
     target, config = urlsplit(url), folder / "prometheus.yml"
     job = {"job_name": "distlab", "scrape_interval": "1s", "metrics_path": target.path}
     config.write_text(
-        json.dumps({"scrape_configs": [{**job, "static_configs": [{"targets": [target.netloc]}]}]})
+        json.dumps({"scrape_configs": [{**job, "static_configs": [{"targets": [target.netloc]}]}]}),
+        encoding="utf-8",
     )
     if not shutil.which("prometheus"):
         yield "install the program prometheus to have these metrics scraped"

@@ -14,7 +14,9 @@ from distlab.live.supervision.control_socket import ControlClient, NotRunning
 def connect_to(lab_name: str) -> ControlClient:
     """Return a connection, or raise ``NotRunning`` with advice."""
     try:
-        return ControlClient(Path((root() / ".distlab" / "live" / lab_name / "door").read_text()))
+        return ControlClient(
+            Path((root() / ".distlab" / "live" / lab_name / "door").read_text(encoding="utf-8"))
+        )
     except PermissionError:
         raise NotRunning("only the user who started this cluster can use it") from None
     except (OSError, NotRunning):

@@ -90,9 +90,9 @@ def _too_weak(lab: Lab, part: Part) -> Iterator[str]:
     with project_of_references(lab.name) as project:
         for file in (project / "labs" / lab.name).glob("*.py"):
             if file.stem in part.modules:
-                source = file.read_text()
+                source = file.read_text(encoding="utf-8")
                 stubs = [block for block in blocks(source) if block.part not in solved]
-                file.write_text(with_stubs(source, ast.parse(source), stubs))
+                file.write_text(with_stubs(source, ast.parse(source), stubs), encoding="utf-8")
         with closing(load_solution(lab, part, "own")) as solution:
             for number, step in enumerate(part.steps, 1):
                 alone = replace(part, steps=[replace(step, replaced_by="")])

@@ -129,7 +129,7 @@ class Child:
         stopped.
         """
         try:
-            stat = Path(f"/proc/{self._number}/stat").read_text()
+            stat = Path(f"/proc/{self._number}/stat").read_text(encoding="utf-8")
         except OSError:
             return True
         return stat.rpartition(")")[2].split()[0] in "SZ"

@@ -59,7 +59,7 @@ class LaunchSpec:
         live, member, address = self._live, slot.member, slot.address
         folder = self.node_folder(address)
         folder.resolve().mkdir(parents=True, exist_ok=True)  # it may be a link to deleted data
-        (folder / "incarnation.new").write_text(str(slot.incarnation))
+        (folder / "incarnation.new").write_text(str(slot.incarnation), encoding="utf-8")
         (folder / "incarnation.new").replace(folder / "incarnation")  # a kill leaves no empty file
         return protocol.StartNode(
             address=address,
@@ -107,7 +107,7 @@ class LaunchSpec:
         was none.
         """
         try:
-            return int((self.node_folder(address) / "incarnation").read_text())
+            return int((self.node_folder(address) / "incarnation").read_text(encoding="utf-8"))
         except (FileNotFoundError, ValueError):
             return -1
 

@@ -386,7 +386,7 @@ class Live:
     def log(self, address: str) -> str:
         """Return a node's log, including its printed output."""
         path = self._launch_spec.node_folder(Address(address)) / "log"
-        return path.read_text() if path.exists() else ""
+        return path.read_text(encoding="utf-8") if path.exists() else ""
 
     def rows(self) -> list[Row]:
         """Return the state and traffic of each node, as of the last probe (see :attr:`seen`)."""

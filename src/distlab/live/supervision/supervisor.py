@@ -338,7 +338,7 @@ class Supervisor(Controls):
             )
 
     def _last_errors(self, code: int = 0) -> str:
-        text = self._errors.read_text(errors="replace")
+        text = self._errors.read_text(errors="replace", encoding="utf-8")
         start = text.rfind("Fatal Python error")
         if code < 0 and start >= 0:  # its stack begins with the innermost call
             return "\n".join(text[start:].splitlines()[:20])

@@ -225,4 +225,4 @@ def _apply_niceness_to_session() -> None:
     """Keep the effect of ``nice``. Linux shares the cores equally among sessions, and the server has its own."""
     if (niceness := os.nice(0)) > 0:
         with contextlib.suppress(OSError):  # other systems do not schedule by session
-            Path("/proc/self/autogroup").write_text(str(niceness))
+            Path("/proc/self/autogroup").write_text(str(niceness), encoding="utf-8")

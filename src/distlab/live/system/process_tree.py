@@ -87,6 +87,6 @@ def memory_of_descendants() -> int:
     kibibytes = 0
     for pid in descendants() if has_proc() else ():
         with contextlib.suppress(OSError):
-            text = Path(f"/proc/{pid}/smaps_rollup").read_text()
+            text = Path(f"/proc/{pid}/smaps_rollup").read_text(encoding="utf-8")
             kibibytes += sum(map(int, re.findall(r"Pss_(?:Anon|Shmem): +(\d+)", text)))
     return kibibytes // 1024

@@ -65,6 +65,7 @@ def _may_differ(lab: Lab, result: PartResult) -> bool:
         return False
     ours, folder = layers_of(lab, part, "own", "reference").pins, root() / "labs" / lab.name
     return any(
-        (folder / f"{module}.py").read_text(errors="replace") != text_of(ours[module])
+        (folder / f"{module}.py").read_text(errors="replace", encoding="utf-8")
+        != text_of(ours[module])
         for module in written_for(lab, part) & ours.keys()
     )
