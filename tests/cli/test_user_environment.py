@@ -63,3 +63,5 @@ def test_files_are_utf8_and_the_terminal_keeps_its_encoding(
     environment.pop("DISTLAB_ROOT", None)
     outside = subprocess.check_output([sys.executable, "-c", code], env=environment, cwd="/")
     assert b"iso8859" not in outside
+    init = subprocess.check_output([sys.executable, "-c", code, "init"], env=environment, cwd="/")
+    assert init == b"1 iso8859-1\n"

@@ -40,7 +40,7 @@ def _restart_in_utf8_mode() -> None:
     from distlab.grade.project.layout import enclosing_project
 
     try:
-        if enclosing_project() is None:
+        if enclosing_project() is None and sys.argv[1:2] != ["init"]:
             return  # a user's own test must be replayed in the encoding in which it ran
         for text in (str(Path.cwd()), __file__, *sys.argv):
             os.fsencode(text).decode("utf-8")
