@@ -53,3 +53,7 @@ def test_the_weekly_hours_of_each_course_plan_add_up():
         )
         assert sum(weeks) == total
         assert max(weeks) <= 14
+
+
+def test_the_first_page_for_instructors_is_short():
+    assert len((ROOT / "docs/instructors/index.md").read_text().split()) < 600
