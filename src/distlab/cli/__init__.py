@@ -29,18 +29,18 @@ def main() -> int:
 
 
 def _restart_in_utf8_mode() -> None:
-    """In a locale such as Latin-1 or GBK, replace this process with one in Python's UTF-8 mode.
+    """In a locale such as ASCII or GBK, replace this process with one in UTF-8 mode, despite ``PYTHONUTF8=0``.
 
     The project's files are in UTF-8, and our processes exchange paths as text, so they must all use one encoding.
     Python cannot change it after it has started.
     """
     encoding = sys.getfilesystemencoding()
-    if encoding == "utf-8" or os.environ.get("PYTHONUTF8"):
+    if encoding == "utf-8" or os.environ.get("PYTHONUTF8") == "1":
         return
     from distlab.grade.project.layout import enclosing_project
 
     try:
-        if enclosing_project() is None:
+        if enclosing_project() is None and sys.argv[1:2] != ["init"]:
             return  # a user's own test must be replayed in the encoding in which it ran
         for text in (str(Path.cwd()), __file__, *sys.argv):
             os.fsencode(text).decode("utf-8")
