@@ -109,22 +109,22 @@ classroom50: .venv/stamp ## build an autograder for Classroom 50  [OUT= ASSIGNME
 dev: .venv/stamp-dev
 
 check: .venv/stamp-dev ## run make test, the type check, and the tests next to the files that you changed  [SINCE=commit]
-	@$(BIN)/python -m tools.check --touched $(if $(value SINCE),--since $(call quoted,$(value SINCE)))
+	@PYTHONUTF8=1 $(BIN)/python -m tools.check --touched $(if $(value SINCE),--since $(call quoted,$(value SINCE)))
 
 test: .venv/stamp-dev ## run the quick checks: lint, import layers and the fast tests
-	@$(BIN)/python -m tools.check --quick
+	@PYTHONUTF8=1 $(BIN)/python -m tools.check --quick
 
 test-system: .venv/stamp-dev ## run or continue the system tests that are not in .ci/run  [ONLY=sql]
-	@$(BIN)/python -m tools.check --system --only $(call quoted,$(value ONLY))
+	@PYTHONUTF8=1 $(BIN)/python -m tools.check --system --only $(call quoted,$(value ONLY))
 
 test-all: .venv/stamp-dev ## run all tests: every grader, live runs, the sandbox, real clients, the site, and each Python version
-	@$(BIN)/python -m tools.check
+	@PYTHONUTF8=1 $(BIN)/python -m tools.check
 
 verify-graders: .venv/stamp-dev ## check that our solutions pass and that every known bug is caught  [LAB= PART= MUTANT= GRADINGS=100 VARIANTS=1000 SEARCH=30 SLIPS=100 IDLE=reference SAMPLE=25 NAMED=150 SANDBOX=1 RUNS= SEED= QUICK=1 RECORD=1 PAGE=1 UNNOTICED=1]
 	@$(run)
 
 regenerate: .venv/stamp-dev ## update all generated files after you change a lab  [LAB= FRESH=1]
-	@$(BIN)/python -m tools.regenerate --lab $(call quoted,$(value LAB)) $(if $(value FRESH),--fresh $(call quoted,$(value FRESH)))
+	@PYTHONUTF8=1 $(BIN)/python -m tools.regenerate --lab $(call quoted,$(value LAB)) $(if $(value FRESH),--fresh $(call quoted,$(value FRESH)))
 
 skeleton: .venv/stamp ## regenerate labs/ from the reference solutions  [LAB= STYLE=bare CHECK=1 FORCE=1]
 	@$(run)

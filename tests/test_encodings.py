@@ -5,9 +5,6 @@ import re
 from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[1] / "src/distlab"
-ONLY_IN_COMMANDS = ("course/publish/", "course/updates/", "cli/student/")
-"""The ``distlab`` command restarts in UTF-8 mode, and nothing else uses these packages."""
-
 POSITION_OF_ENCODING = {"read_text": 0, "write_text": 1}
 
 
@@ -23,10 +20,9 @@ def uses_the_locale(call: ast.AST) -> bool:
 
 def test_text_files_have_an_explicit_encoding() -> None:
     found = [
-        f"{name}:{call.lineno}"
+        f"{file.relative_to(SOURCE)}:{call.lineno}"
         for file in SOURCE.rglob("*.py")
-        if not (name := file.relative_to(SOURCE).as_posix()).startswith(ONLY_IN_COMMANDS)
-        and re.search(rb"(read|write)_text\(", source := file.read_bytes())
+        if re.search(rb"(read|write)_text\(", source := file.read_bytes())
         for call in filter(uses_the_locale, ast.walk(ast.parse(source)))
     ]
     assert found == [], 'add encoding="utf-8"'

@@ -305,8 +305,11 @@ def drop_unused() -> None:
 def install(way: Way, lock: Path, stamp: Path) -> list[str]:
     """Install into .venv, recreating it if necessary. Return the command that failed, or an empty list on success."""
     is_wanting = stamp.name == "stamp-dev" and has_no_icons()
-    if (was_moved() or is_wanting or not is_usable(way)) and not succeeds(creator(way)):
-        return creator(way)
+    if was_moved() or is_wanting or not is_usable(way):
+        if VENV.is_symlink():  # the installers would empty another project's environment
+            VENV.unlink()
+        if not succeeds(creator(way)):
+            return creator(way)
     stamp.unlink(missing_ok=True)
     steps = (
         ["--require-hashes", "--no-deps", "-r", lock.name],  # the lock is complete

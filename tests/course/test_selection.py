@@ -41,8 +41,9 @@ def files_for(*names):
     return set(selected_files(PROJECT, chosen, skeletons))
 
 
-def test_raft_needs_twelve_modules():
-    modules = "election machine members persistence quorum raft raft_log raft_state reads replication snapshots store"
+def test_raft_needs_twelve_modules_and_its_client():
+    modules = "election machine members persistence quorum raft raft_log raft_state reads "
+    modules += "replication snapshots store kv_client"
     assert files_for("2D1", "2D2", "2D3") == {f"lab2_log/{name}.py" for name in modules.split()}
 
 
@@ -51,12 +52,14 @@ def test_a_provided_file_that_only_the_handout_names_is_released():
     assert "lab0_rpc/clocks.py" not in files_for("0B")
 
 
-def test_a_capstone_gets_the_files_that_it_imports_from_an_earlier_lab():
-    assert "lab4_transactions/tcc.py" in files_for("11A")
+def test_a_part_gets_the_files_that_it_imports_from_an_earlier_lab():
+    assert "lab1_mapreduce/tasks.py" in files_for("3A")
+    assert "lab1_mapreduce/master.py" not in files_for("3A")
 
 
 @pytest.mark.parametrize(
-    ("lab", "used"), [("lab14_sockets", []), ("lab2_log", []), ("lab9_store", ["lab2_log"])]
+    ("lab", "used"),
+    [("lab14_sockets", []), ("lab2_log", []), ("lab9_store", ["lab2_log", "lab6_coordination"])],
 )
 def test_no_grader_is_released_because_of_its_number(lab, used):
     assert graders_of(PROJECT, [lab]) == [*used, lab]

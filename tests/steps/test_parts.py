@@ -91,7 +91,8 @@ def test_a_typical_mistake_fails_its_step_and_no_earlier_one(tmp_path, name):
         student.extend_through(number)
         student.write_steps(number)
         for edit in mistakes[step.section]:
-            found = first_open(student.check(number, edits=[edit]))
+            edits = [edit[start : start + 3] for start in range(0, len(edit), 3)]
+            found = first_open(student.check(number, edits=edits))
             assert found, edit
             assert found.number == number, (edit, found)
             assert found.has_failed or found.unseen, (edit, found)

@@ -356,6 +356,17 @@ def test_an_environment_from_another_place_is_noticed(
     assert bootstrap.was_moved()
 
 
+@pytest.mark.system
+def test_a_linked_environment_of_another_project_is_not_emptied(monkeypatch, tmp_path):
+    (kept := tmp_path / "other/kept").mkdir(parents=True)
+    (tmp_path / ".venv").symlink_to(kept.parent)
+    monkeypatch.setattr(bootstrap, "ROOT", tmp_path)
+    monkeypatch.setattr(bootstrap, "VENV", tmp_path / ".venv")
+    monkeypatch.setattr(bootstrap, "installer", lambda _: ["false"])
+    failed = bootstrap.install("pip", tmp_path / "lock", tmp_path / ".venv/stamp")
+    assert (failed[0], kept.exists()) == ("false", True)
+
+
 # ------------------------------------------------------------------ the Makefile
 
 

@@ -18,8 +18,8 @@ READ, WITHDRAW, DEPOSIT = m.Step("rm1/a"), m.Step("rm1/a", -30), m.Step("rm1/b",
 class _Participant(TransactionBench):
     role = "participant"
 
-    def __init__(self, solution: Solution) -> None:
-        config = m.ParticipantConfig((("rm1/a", 100), ("rm1/b", 50)))
+    def __init__(self, solution: Solution, **settings: int) -> None:
+        config = m.ParticipantConfig((("rm1/a", 100), ("rm1/b", 50)), **settings)
         super().__init__(solution.module("participant").Participant, config, "rm1")
 
     def work(self, txn: m.Txn, *steps: m.Step, rule: str = "") -> Any:
@@ -192,7 +192,7 @@ def repeats_replies(solution: Solution) -> None:
 
 
 def forgets_the_lock_timeout(solution: Solution) -> None:
-    node = _Participant(solution)
+    node = _Participant(solution, ask=2 * SECOND)  # inquiries are a later step
     node.work(T1, WITHDRAW)
     node.deliver(m.Work(T2, (WITHDRAW,)), TM)
     node.deliver(m.Decision(T1, commit=False), TM)

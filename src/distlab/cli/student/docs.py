@@ -57,7 +57,7 @@ def _server(project: Path) -> list[str]:
     """Return Python's arguments for the server. If a course's ``mkdocs.yml`` names the hook, MkDocs generates the
     pages.
     """
-    if "tools/site_hooks.py" in (project / "mkdocs.yml").read_text(errors="replace"):
+    if "tools/site_hooks.py" in (project / "mkdocs.yml").read_text("utf-8", "replace"):
         return ["-m", "mkdocs", "serve", "--quiet"]
     start = (
         f"import sys; sys.path.append({str(project)!r}); "

@@ -90,7 +90,7 @@ def drill(context: click.Context, seed: int | None, minutes: int) -> int | None:
 @contextlib.contextmanager
 def _connected() -> Iterator[ControlClient]:
     try:
-        with ControlClient(Path((_folder() / "control").read_text())) as client:
+        with ControlClient(Path((_folder() / "control").read_text("utf-8"))) as client:
             yield client
     except (FileNotFoundError, NotRunning):
         raise NotReady(

@@ -142,7 +142,7 @@ class Edition:
         """Return whether the lab's second solution may be included."""
         files = (solutions_folder(lab_name, self._project) / "alternative").glob("*.py")
         return not self._of(load_definition(lab_name)).withheld and not any(
-            self.secrets.in_text(file.read_text()) for file in files
+            self.secrets.in_text(file.read_text("utf-8")) for file in files
         )
 
     def scripts(self, lab_name: str) -> list[Path]:
@@ -162,7 +162,7 @@ class Edition:
 
     def source(self, lab_name: str, file: Path) -> str:
         """Return a module of the reference, with placeholders in place of the withheld solution blocks."""
-        text = file.read_text()
+        text = file.read_text("utf-8")
         parts = {block.part for block in blocks(text)}
         solved = parts - self._of(load_definition(lab_name)).withheld.keys()
         return text if solved == parts else derive(text, file.name, self.style, solved=solved)
@@ -221,14 +221,14 @@ class Edition:
         """Return those of a lab's modules with known bugs that may be included, and record the parts that lack some."""
         lab = load_definition(lab_name)
         held = self._of(lab)
-        texts = {file: file.read_text() for file in files}
+        texts = {file: file.read_text("utf-8") for file in files}
         parts = {file: set(_PART_OF_BUG.findall(text)) for file, text in texts.items()}
         imports = {file: _imported_names(text) for file, text in texts.items()}
         has_script = any(part.accepts_script for part in lab.parts)
         of_script = {file for file in files if has_script and f'"{SCRIPT}-' in texts[file]}
         cut = {
             f"{lab.package}.{file.stem}": latest(
-                held.withheld.get(block.part) for block in blocks(file.read_text())
+                held.withheld.get(block.part) for block in blocks(file.read_text("utf-8"))
             )
             for file in (solutions_folder(lab_name, self._project) / "reference").glob("*.py")
         }

@@ -191,16 +191,18 @@ def _solution_packs(project: Path, lab: str, edition: Edition | None) -> Tree:
     folder, texts = solutions_folder(lab, project), {}
     scripts = [part.modules for part in load_definition(lab).parts if part.has_scripts]
     for file in sorted(folder.glob("reference/*.py")):
-        source = edition.source(lab, file) if edition else file.read_text()
+        source = edition.source(lab, file) if edition else file.read_text("utf-8")
         texts[file.name] = obscured(source, is_script=any(file.stem in each for each in scripts))
         for style in Style:  # a course has only its own style
             texts[f"{file.stem}.{style}"] = skeleton_of(file, edition.style if edition else style)
     packs = {f"grading/{lab}/reference.pack": packed_texts(texts)} if texts else {}
-    second = {f.name: obscured(f.read_text()) for f in sorted(folder.glob("alternative/*.py"))}
+    second = {
+        f.name: obscured(f.read_text("utf-8")) for f in sorted(folder.glob("alternative/*.py"))
+    }
     if second and (edition is None or edition.has_second_solution(lab)):
         packs[f"grading/{lab}/alternative.pack"] = packed_texts(second)
     files = edition.scripts(lab) if edition else sorted(folder.glob(f"{SCRIPT}/*.py"))
-    if script := {file.name: obscured(file.read_text(), is_script=True) for file in files}:
+    if script := {file.name: obscured(file.read_text("utf-8"), is_script=True) for file in files}:
         packs[f"grading/{lab}/{SCRIPT}.pack"] = packed_texts(script)
     return packs
 
@@ -272,7 +274,9 @@ def _pack(project: Path, files: Iterable[Path]) -> Tree:
 
 
 def _packed(files: Iterable[Path]) -> bytes:
-    return packed_texts({f.name: obscured(f.read_text(), keeps_docstrings=True) for f in files})
+    return packed_texts(
+        {f.name: obscured(f.read_text("utf-8"), keeps_docstrings=True) for f in files}
+    )
 
 
 def _is_secret(path: str) -> bool:
@@ -306,14 +310,14 @@ def leaks(project: Path, tree: Tree) -> Iterator[Leak]:
     ``distlab``.
     """
     grading = project / "grading"
-    open_lines = set(_lines(path.read_text() for path in (project / "src").rglob("*.py")))
+    open_lines = set(_lines(path.read_text("utf-8") for path in (project / "src").rglob("*.py")))
     labs = released_lab_names(project)
     given = (path for lab in labs for path in grading.glob(f"{lab}/given/**/*.py"))
-    open_lines |= set(_lines(path.read_text() for path in given))
+    open_lines |= set(_lines(path.read_text("utf-8") for path in given))
     secret: dict[str, str] = {}
     references = (solutions_folder(lab, project) for lab in labs)
     for file in sorted(file for lab in references for file in lab.glob("reference/**/*.py")):
-        source = file.read_text()
+        source = file.read_text("utf-8")
         lines, marked = source.splitlines(), set()
         for block in blocks(source, file.name):
             marked |= set(range(block.first, block.last - 1))

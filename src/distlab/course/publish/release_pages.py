@@ -67,15 +67,15 @@ def documentation(project: Path, through: int, narrowed: Narrowing | None = None
     }
     labs = narrowed.labs if narrowed else range(through + 1)
     tree = narrowed.pages(tree) if narrowed else tree
-    readme = (project / "README.md").read_text()
+    readme = (project / "README.md").read_text("utf-8")
     tree["README.md"] = re.sub(r"(?m)^make test\b.*\n", "", readme).encode()
     if (notes := project / UPGRADE_NOTES).is_file():
-        tree[UPGRADE_NOTES] = _NOTES_FOR_STAFF.sub("", notes.read_text()).encode()
+        tree[UPGRADE_NOTES] = _NOTES_FOR_STAFF.sub("", notes.read_text("utf-8")).encode()
     for path in [path for path in tree if path.endswith(".md")]:
         text = released(tree[path].decode(), labs, path)
         rows = (line for line in text.splitlines(keepends=True) if not _needs_other(line, labs))
         tree[path] = without_links(path, "".join(rows), lambda page: page not in tree).encode()
-    tree["mkdocs.yml"] = _navigation((project / "mkdocs.yml").read_text(), tree).encode()
+    tree["mkdocs.yml"] = _navigation((project / "mkdocs.yml").read_text("utf-8"), tree).encode()
     return tree
 
 

@@ -167,20 +167,20 @@ def _code_by_part(project: Path) -> dict[str, _Code]:
         folder, provided = solutions_folder(lab, project), _Code()
         parts: dict[str, _Code] = defaultdict(_Code)
         for file in project.glob(f"grading/{lab}/given/*.py"):
-            provided.add(_analyzed(file.read_text()))
+            provided.add(_analyzed(file.read_text("utf-8")))
         for file in folder.glob("reference/*.py"):
-            skeleton, by_part = _split(file.read_text())
+            skeleton, by_part = _split(file.read_text("utf-8"))
             provided.add(skeleton)
             for part, code in by_part.items():
                 parts[part].add(code)
             # The other solutions have no markers, so only a module of a single part can be attributed.
             for second in (folder / "alternative" / file.name, folder / SCRIPT / file.name):
                 if len(by_part) == 1 and second.exists():
-                    parts[min(by_part)].second |= shapes(second.read_text())
+                    parts[min(by_part)].second |= shapes(second.read_text("utf-8"))
         for part, code in parts.items():
             name = f"{lab_number(lab)}{part}"
             framework = project / _IN_FRAMEWORK.get(name, "")
-            needed = shapes(framework.read_text()) if framework.is_file() else set()
+            needed = shapes(framework.read_text("utf-8")) if framework.is_file() else set()
             found[name] = _Code(
                 code.fingerprints - provided.fingerprints,
                 code.lines - provided.lines,

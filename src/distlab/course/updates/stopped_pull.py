@@ -60,8 +60,8 @@ def _stopped_pull(git: Repository) -> _Pull | None:
         return _Pull(base, "HEAD", "MERGE_HEAD", skeletons, commit)
     if operations == ["rebase-merge"] and git.resolve("REBASE_HEAD"):
         state = git.state_file("rebase-merge")
-        onto = (state / "onto").read_text().strip()
-        base = git.run("merge-base", onto, (state / "orig-head").read_text().strip())
+        onto = (state / "onto").read_text("utf-8").strip()
+        base = git.run("merge-base", onto, (state / "orig-head").read_text("utf-8").strip())
         # If the rebase brings no new commits, the user is editing their own history.
         if base != onto and _is_fetched(git, onto):
             skeletons = changed_skeletons(git, base, onto)
