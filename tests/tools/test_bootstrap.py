@@ -363,6 +363,7 @@ def test_a_linked_environment_of_another_project_is_not_emptied(monkeypatch, tmp
     monkeypatch.setattr(bootstrap, "ROOT", tmp_path)
     monkeypatch.setattr(bootstrap, "VENV", tmp_path / ".venv")
     monkeypatch.setattr(bootstrap, "installer", lambda _: ["false"])
+    monkeypatch.setattr(bootstrap, "was_moved", lambda: True)
     failed = bootstrap.install("pip", tmp_path / "lock", tmp_path / ".venv/stamp")
     assert (failed[0], kept.exists()) == ("false", True)
 
