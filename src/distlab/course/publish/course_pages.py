@@ -11,6 +11,7 @@ from collections.abc import Collection, Sequence
 from distlab.course.assignments.deadlines import describe_due, describe_late_policy
 from distlab.course.assignments.loading import load_lab
 from distlab.course.assignments.model import Assignment, Course
+from distlab.course.prose import as_text
 from distlab.course.publish.handout_points import with_points
 from distlab.course.teaching.route import without_skip_notes
 from distlab.grade.lab import Part
@@ -62,11 +63,6 @@ def with_course(
     counted = [name for name in parts if course.assignment_of(name)]
     markdown = with_points(markdown, page.removeprefix("labs/"), numbered, counted)
     return _handout(markdown, page, parts, course)
-
-
-def as_text(text: str) -> str:
-    """Escape a user's text, so that neither Markdown nor HTML interprets it."""
-    return re.sub(r"[][\\`*_{}<>&|#~$=@]|(?<=:)/", lambda found: f"&#{ord(found[0])};", text)
 
 
 def _inserted(text: str) -> str:

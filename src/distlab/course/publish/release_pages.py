@@ -15,9 +15,9 @@ from __future__ import annotations
 import re
 from collections.abc import Callable, Collection
 from pathlib import Path
-from typing import NamedTuple
 
 from distlab.core.errors import DistlabError
+from distlab.course.selection.pages import Narrowing
 from distlab.grade.project.layout import draft_names, is_displaced
 from distlab.grade.project.layout import lab_number as lab_number
 
@@ -46,13 +46,6 @@ _UNRELEASED = re.compile(
     r"^(?:#|<!--) BEGIN UNRELEASED\b(?: before lab (\d+))?.*\n((?s:.*?))^(?:#|<!--) END UNRELEASED\b.*\n",
     re.MULTILINE,
 )
-
-
-class Narrowing(NamedTuple):
-    """The numbers of the labs of a selection, and a function that reduces the files of ``docs/`` to its own."""
-
-    labs: Collection[int]
-    pages: Callable[[Tree], Tree]
 
 
 def documentation(project: Path, through: int, narrowed: Narrowing | None = None) -> Tree:
@@ -104,9 +97,9 @@ def draft_filter(project: Path) -> Callable[[str], bool]:
     return lambda path: not drafts.isdisjoint(re.findall(r"(?:^|/)lab(\d+)", path))
 
 
-def released(text: str, labs: int | Collection[int], name: str) -> str:
+def released(text: str, through: int | Collection[int], name: str) -> str:
     """Remove the marked passages, given the labs' numbers or the last one. A lone marker is a ``DistlabError``."""
-    numbers = range(labs + 1) if isinstance(labs, int) else labs
+    numbers = range(through + 1) if isinstance(through, int) else through
 
     def passage(found: re.Match[str]) -> str:
         return found[2] if found[1] and int(found[1]) in numbers else ""

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from distlab.course.assignments.deadlines import describe_due, describe_late_policy
 from distlab.course.assignments.model import Assignment, Course
-from distlab.course.publish.course_pages import as_text
+from distlab.course.prose import as_text
 from distlab.course.teaching.route import handout_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import lab_argument

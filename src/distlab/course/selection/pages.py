@@ -4,12 +4,14 @@ from __future__ import annotations
 
 import posixpath
 import re
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
+from typing import NamedTuple
 
-from distlab.course.publish.release_pages import Narrowing, Tree
 from distlab.course.teaching.route import handout_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.project.layout import lab_argument
+
+Tree = dict[str, bytes]
 
 _FOR_EVERYONE = (
     "index.md",
@@ -28,6 +30,13 @@ _FOR_EVERYONE = (
 _OF_THE_SITE = ("css/", "js/", "fonts/", "moved.toml")
 _TARGET = re.compile(r"\]\(([^()\s#:]+\.md)[#)]")
 _RECORDED = re.compile(r"^(?:```run|<!-- picture) (lab\w+)", re.MULTILINE)
+
+
+class Narrowing(NamedTuple):
+    """The numbers of the labs of a selection, and a function that reduces the files of ``docs/`` to its own."""
+
+    labs: Collection[int]
+    pages: Callable[[Tree], Tree]
 
 
 def narrowing(chosen: Sequence[tuple[Lab, Part]]) -> Narrowing:
