@@ -184,7 +184,9 @@ def test_the_entry_pages_are_the_courses_own(release):
 
 
 @pytest.mark.system
-def test_pyright_resolves_every_import(release):
+def test_pyright_resolves_every_import(release, monkeypatch):
+    pytest.importorskip("pyright")
+    monkeypatch.setenv("PYRIGHT_PYTHON_IGNORE_WARNINGS", "1")  # do not look for a newer version
     command = [sys.executable, "-m", "pyright", "--outputjson", "--pythonpath", sys.executable]
     done = subprocess.run([*command, "labs"], cwd=release, capture_output=True, check=False)
     found = json.loads(done.stdout)
