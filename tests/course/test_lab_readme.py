@@ -24,7 +24,7 @@ def test_a_readme_names_every_file_and_lists_each_stub_under_its_part(lab):
     folder = ROOT / "labs" / lab
     readme = (folder / "README.md").read_text()
     assert [file.name for file in folder.glob("*.py") if f"`{file.name}`" not in readme] == []
-    edited = dict(re.findall(r"- \*\*(\w+): \[.*\n  - Edit (.*)", readme))
+    edited = dict(re.findall(r"- \*\*(\w+): .*\n  - Edit (.*)", readme))
     for file in ROOT.glob(f"solutions/{lab}/reference/*.py"):
         for block in blocks(file.read_text()):
             assert f"`{file.name}`" in edited[f"{lab_number(lab)}{block.part}"]

@@ -19,6 +19,7 @@ from distlab.course.publish.release import release_tree
 from distlab.course.publish.release_checks import checks
 from distlab.course.publish.skeleton import derived_tree
 from distlab.course.selection.code import graders_of, parts_named, selected_files
+from distlab.course.selection.editors import SETTINGS, with_narrow_search
 from distlab.course.updates.delivery import deliver
 from distlab.grade.loading.offered import NotSelected
 from distlab.grade.project.layout import lab_names
@@ -93,6 +94,9 @@ def test_a_selection_hides_other_labs_and_parts(tmp_path, monkeypatch):
         parts_of(lab, "g1")
     (tmp_path / "labs/lab2_log").mkdir(parents=True)
     (tmp_path / "labs/lab2_log/assignors.py").touch()
+    with pytest.raises(NotSelected):
+        parts_of(lab, "g1")
+    shutil.copytree(PROJECT / "docs/labs", tmp_path / "docs/labs")
     assert [part.code for part in parts_of(lab, "g1")] == ["G1"]
     (tmp_path / SELECTION).write_text("{")
     with pytest.raises(DamagedRelease):
@@ -107,6 +111,13 @@ def test_an_update_to_a_selection_removes_nothing_of_the_other_parts(tmp_path):
     for _ in range(2):
         deliver(dict.fromkeys(shared, b"new = 1\n") | {SELECTION: b'["2D1"]'}, tmp_path)
         assert [path for path in (*others, *obsolete) if (tmp_path / path).exists()] == others
+    deliver(dict.fromkeys([*shared, *others], b"all = 1\n"), tmp_path)
+    assert {(tmp_path / path).read_bytes() for path in others} == {b"all = 1\n"}
+
+
+def test_settings_with_a_comment_are_released_as_they_are():
+    assert with_narrow_search(mine := b"// mine\n{}")[SETTINGS] == mine
+    assert json.loads(with_narrow_search(b'{"a": 1}')[SETTINGS]).keys() == {"a", "search.exclude"}
 
 
 # -- real releases ----------------------------------------------------------------------------------------------------
@@ -180,7 +191,8 @@ def test_the_entry_pages_are_the_courses_own(release):
     for page in (release / "README.md", *release.glob("labs/*/README.md")):
         for target in re.findall(r"\]\(([^#)]+)", page.read_text()):
             assert (page.parent / target).exists(), (page, target)
-    assert "in no assignment" in run_distlab(release, "grade", "--part=2a").stderr
+    for command in ("grade", "hint"):
+        assert "in no assignment" in run_distlab(release, command, "--lab=2", "--part=a").stderr
 
 
 @pytest.mark.system
@@ -208,6 +220,13 @@ def test_init_adds_parts_without_touching_the_students_work(tmp_path: Path):
     assert work.read_text() == edited
     assert "distlab grade --lab 0 --part b" in (mine / "README.md").read_text()
     assert "0 of 7 steps" in output_of(mine, "grade", "--lab=0", code=1)
-    for option in ("--plan=none", "--track=none", "--part=d1", "--part=2z", "--part=99"):
+    for option in (
+        "--plan=none",
+        "--track=none",
+        "--part=d1",
+        "--part=,",
+        "--part=2z",
+        "--part=99",
+    ):
         output_of(tmp_path, "init", str(tmp_path / "other"), option, code=2)
     assert not (tmp_path / "other").exists()

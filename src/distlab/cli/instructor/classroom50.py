@@ -67,7 +67,7 @@ def classroom50(
         )
         return FAILED
     screen.say(
-        f"{shown(out)}: {plural(len(tree), 'file')}, with no more content than a student release"
+        f"{shown(out)}: {plural(len(tree), 'file')}, with no more solutions than a student release"
     )
     say_delivery(screen, deliver(tree, out))
     return PASSED

@@ -23,6 +23,7 @@ from distlab.course.pages.states import BROKEN, broken
 from distlab.course.teaching import hints
 from distlab.course.teaching.steps import Stub, stubs_of
 from distlab.grade.lab import Lab, Part
+from distlab.grade.loading.offered import offered_parts
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import NoSuchThing, lab_names, lab_of
 from distlab.grader.processes.runner import Request, parts_of
@@ -47,6 +48,8 @@ def hint(assignment: str, lab: str, part: str, promise: str, function: str) -> i
         lab, part = _most_urgent_part(request)
     found = load_lab(lab or _lab_of_last_failure())
     part = part.upper().removeprefix(str(found.number))
+    if named_parts := [each for each in found.parts if each.code.startswith(part)]:
+        offered_parts(found, named_parts)  # refuses a part that this course lacks
     stub = None if promise else next_stub(found, part)
     if not promise and _show_step_hint(found, _current_part(found, part, stub)):
         return PASSED

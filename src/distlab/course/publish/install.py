@@ -118,7 +118,9 @@ def apply(
                 raise IsADirectoryError(errno.EISDIR, "a folder", str(file))
             if file.is_file():
                 shutil.copymode(file, draft)
-        listed = {path: known[path] for path in sorted(known) if path in tree}
+        # A file that stays although the release lacks it is still ours, so a later release may update it.
+        left = {path for path in known if (folder / path).is_file()} - {c.path for c in todo}
+        listed = {path: known[path] for path in sorted(known) if path in tree or path in left}
         drafts[manifest] = Path(place, "manifest")
         drafts[manifest].write_bytes(msgspec.json.format(msgspec.json.encode(listed)) + b"\n")
         project = folder.parent if manifest == MANIFEST else folder

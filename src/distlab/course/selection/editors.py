@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Iterable
+from collections.abc import Iterable, Mapping
 
 from distlab.grade.lab import Lab
 
@@ -13,9 +13,12 @@ _NOT_THE_STUDENTS = ("grading", "src", "tools", "workbench")
 
 def with_narrow_search(settings: bytes) -> dict[str, bytes]:
     """Return the files that keep the graders and the framework out of searches: ripgrep's, and VS Code's settings."""
-    values = json.loads(settings) | {"search.exclude": dict.fromkeys(_NOT_THE_STUDENTS, True)}
+    values = {"search.exclude": dict.fromkeys(_NOT_THE_STUDENTS, True)}
     ignored = "".join(f"/{folder}/\n" for folder in _NOT_THE_STUDENTS)
-    return {SETTINGS: _text(values).encode(), ".ignore": ignored.encode()}
+    return {
+        SETTINGS: _extended(settings.decode(errors="replace"), values).encode(),
+        ".ignore": ignored.encode(),
+    }
 
 
 def with_nested_files(settings: str, labs: Iterable[Lab]) -> str:
@@ -32,8 +35,12 @@ def with_nested_files(settings: str, labs: Iterable[Lab]) -> str:
             nested.setdefault(f"{first}.py", {}).update(dict.fromkeys(own))
     patterns = {first: ", ".join(others) for first, others in sorted(nested.items()) if others}
     values = {"explorer.fileNesting.enabled": True, "explorer.fileNesting.patterns": patterns}
-    return _text(json.loads(settings) | values)
+    return _extended(settings, values)
 
 
-def _text(values: object) -> str:
-    return json.dumps(values, indent=2) + "\n"
+def _extended(settings: str, values: Mapping[str, object]) -> str:
+    """Return the settings with these values. Settings with comments, which VS Code allows, stay as they are."""
+    try:
+        return json.dumps(json.loads(settings) | dict(values), indent=2) + "\n"
+    except (ValueError, TypeError):
+        return settings

@@ -22,10 +22,18 @@ _FOR_EVERYONE = (
     "testing.md",
     "labs/index.md",
     "labs/assignments.md",
+    "labs/own-tests.md",
     "lectures/index.md",
     "lectures/introduction.md",
     "concepts/index.md",
     "reference/",
+)
+_WITH_COMMANDS_TO_TRY = (
+    "labs/index.md",
+    "labs/own-tests.md",
+    "start.md",
+    "debugging.md",
+    "testing.md",
 )
 _OF_THE_SITE = ("css/", "js/", "fonts/", "moved.toml")
 _TARGET = re.compile(r"\]\(([^()\s#:]+\.md)[#)]")
@@ -66,7 +74,8 @@ def _files_of(docs: Tree, chosen: Sequence[tuple[Lab, Part]]) -> set[str]:
     kept = handouts | {page for page in texts if page.startswith(_FOR_EVERYONE)}
     # A promise that several parts share is defined in only one of their handouts.
     kept.update(part.page_of(p).partition("#")[0] for _, part in chosen for p in part.promises)
-    for target in (target for page in handouts for target in _links(page, texts.get(page, ""))):
+    linking = [*handouts, "labs/assignments.md"]  # where instructors link to their own pages
+    for target in (target for page in linking for target in _links(page, texts.get(page, ""))):
         is_of_a_lab = re.match(r"labs/lab\d", target)
         if target not in every_handout and (not is_of_a_lab or target.startswith(own)):
             kept.add(target)
@@ -97,10 +106,11 @@ def _without_route(path: str, text: str, lab: Lab, first: Part) -> str:
     text = re.sub(r"\nNext on the self-study route: .*\n", "", text)
     if path == "docs/labs/index.md":
         text = re.sub(r"(?s)(?<=\n)\nDo the first afternoon.*?<!-- END ROUTE -->\n", "", text)
-    if path in ("docs/labs/index.md", "docs/start.md"):
+    if path.removeprefix("docs/") in _WITH_COMMANDS_TO_TRY:
         number = lab_argument(lab.name)
         text = text.replace("LAB=0 PART=b", f"LAB={number} PART={first.code.lower()}")
-        text = text.replace("LAB=0", f"LAB={number}").replace("of lab 0,", f"of lab {number},")
+        text = re.sub(r"LAB=0(?! PART=a)", f"LAB={number}", text)  # 0A is in recorded output
+        text = text.replace("of lab 0,", f"of lab {number},")
         file = f"FILE=labs/{lab.name}/{first.modules[0]}.py"
         text = re.sub(r"FILE=[\w/]+\.py", file, text)
     return text

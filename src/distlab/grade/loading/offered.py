@@ -21,7 +21,7 @@ class NotSelected(NoSuchThing):
             embargo = released.withheld.get(name)
             if embargo and embargo.assignment not in released.assignments:
                 advice = f"it waits for the release of assignment {embargo.assignment} (due {embargo.due})"
-        self.name = f"the files of part {name} are not here: {advice}"
+        self.name = f"the files of part {name} are not all here: {advice}"
         self.known = []
         DistlabError.__init__(self, self.name)
 
@@ -29,15 +29,18 @@ class NotSelected(NoSuchThing):
 def offered_parts(lab: Lab, among: Sequence[Part] | None = None) -> Sequence[Part]:
     """Return the parts of the lab, or of ``among``, that are in the project's selection.
 
-    If none is, the student has asked for other parts. Return those whose files are there, or raise ``NotSelected``.
+    If none is, return those whose files and handout are there, or raise ``NotSelected``.
     """
     parts, selection = lab.parts if among is None else among, selected_parts(root())
     if selection is None or lab.name == TUTORIAL:
         return parts
-    folder = root() / "labs" / lab.name
-    found = [part for part in parts if lab.name_of(part) in selection] or [
-        part for part in parts if all((folder / f"{m}.py").exists() for m in part.modules)
-    ]
+    found = [part for part in parts if lab.name_of(part) in selection]
+    found = found or [part for part in parts if _is_present(lab, part)]
     if not found:
         raise NotSelected(lab.name_of(parts[0]))
     return found
+
+
+def _is_present(lab: Lab, part: Part) -> bool:
+    paths = [f"labs/{lab.name}/{module}.py" for module in part.modules]
+    return all((root() / path).exists() for path in (*paths, f"docs/{part.page.partition('#')[0]}"))
