@@ -191,6 +191,11 @@ def test_the_entry_pages_are_the_courses_own(release):
     for page in (release / "README.md", *release.glob("labs/*/README.md")):
         for target in re.findall(r"\]\(([^#)]+)", page.read_text()):
             assert (page.parent / target).exists(), (page, target)
+    assert "Self-study route" not in (release / "docs/labs/lab1.md").read_text()
+    assert "Continue with [part 1A]" in (release / "docs/tutorial.md").read_text()
+    assert "make play LAB=1 PART=a" in output_of(release, "play")
+    assert "Question 4 of 4" in output_of(release, "warmup", "--lab=2")
+    assert "lab1_mapreduce" in output_of(release, "hint")
     for command in ("grade", "hint"):
         assert "in no assignment" in run_distlab(release, command, "--lab=2", "--part=a").stderr
 

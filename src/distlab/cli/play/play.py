@@ -22,6 +22,7 @@ from distlab.cli.protocol_call import ProtocolCall
 from distlab.cli.student.replay import find
 from distlab.cli.targets import chosen, single_option
 from distlab.course.teaching.route import in_route_order
+from distlab.grade.loading.offered import example_arguments
 from distlab.grade.playground.guarded_server import cannot_listen
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import lab_names
@@ -101,7 +102,7 @@ def _list_scenes() -> None:
         for name, scene in scenes_of(lab).items()
     }
     others = {
-        "make play LAB=0 PART=b": "Steer your own code",
+        f"make play {' '.join(example_arguments())}": "Steer your own code",
         "make play ID=...": "Open the run of a failure report",
     }
     commands = {adapt_commands(command): title for command, title in (scenes | others).items()}
@@ -114,8 +115,9 @@ def _list_scenes() -> None:
 def _of_part(lab: str, part: str, scene: str) -> Request:
     wanted = chosen(lab, part, "", 1, "own", "reference", or_tutorial=True)
     if len(wanted.labs) != 1:
+        example = " ".join(example_arguments())
         usage(
-            "name one part or one counterexample, as in: make play LAB=0 PART=b; or use --test FILE"
+            f"name one part or one counterexample, as in: make play {example}; or use --test FILE"
         )
     found = load_definition(wanted.labs[0])
     simulated = (each.code for each in in_route_order(found.parts, found.name_of) if each.cluster)

@@ -25,7 +25,8 @@ from distlab.course.teaching.steps import Stub, stubs_of
 from distlab.grade.lab import Lab, Part
 from distlab.grade.loading.offered import offered_parts
 from distlab.grade.project.commands import adapt_commands
-from distlab.grade.project.layout import NoSuchThing, lab_names, lab_of
+from distlab.grade.project.layout import NoSuchThing, lab_names, lab_of, root
+from distlab.grade.project.released import selected_parts
 from distlab.grader.processes.runner import Request, parts_of
 from distlab.grader.reports.result import State
 
@@ -190,9 +191,10 @@ def _lab_of_last_failure() -> str:
             return lab.name
     unfinished = {lab.name for lab in graded if not all(part.is_passed for part in lab.parts)}
     names = [*unfinished] or lab_names()
-    if len(names) != 1:
+    if len(names) != 1 and selected_parts(root()) is None:
         usage("no recent failure to explain, so which lab? Add LAB=1 or PART=1b, for example")
-    return names[0]
+    finished = {lab.name for lab in graded} - unfinished
+    return next((name for name in lab_names() if name in names and name not in finished), names[0])
 
 
 def _chosen(

@@ -108,6 +108,4 @@ def _chosen_parts(parts: str, track_names: str, plans: str) -> list[str]:
             raise NoSuchThing("plan", name, PLANS)
         course = parse_course(plan_text(name, date.today(), ZoneInfo("UTC")))
         found += [each for assignment in course.assignments for each in assignment.parts]
-    if not found:
-        usage("name a part, a track or a plan, as in --part 2d1")
     return found

@@ -8,6 +8,7 @@ import click
 
 from distlab.cli.program import FAILED, PASSED, usage
 from distlab.cli.targets import single_option
+from distlab.grade.loading.offered import example_arguments
 from distlab.grade.project.layout import find_lab_name, root
 
 
@@ -20,7 +21,7 @@ def own(lab: str) -> int:
     from distlab.grader.pytest_tests.student_tests import BONUS, own_test_files
 
     if not lab:
-        usage("which lab? Add LAB=0, for example")
+        usage(f"which lab? Add {example_arguments()[0]}, for example")
     name = find_lab_name(lab)
     with contextlib.suppress(OSError):  # scoring reports a missing or unreadable file
         files = own_test_files(root() / "labs" / name)

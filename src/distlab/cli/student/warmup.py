@@ -20,7 +20,9 @@ from distlab.course.teaching.warmup import (
     recorded,
     run_of,
 )
-from distlab.grade.project.layout import find_lab_name
+from distlab.grade.loading.offered import example_arguments
+from distlab.grade.project.layout import find_lab_name, lab_number, root
+from distlab.grade.project.released import selected_parts
 from distlab.trace import Trace
 from distlab.trace.files import Head
 from distlab.trace.text import diagram
@@ -34,7 +36,7 @@ from distlab.trace.text import diagram
 def warmup(lab: str, record_them: bool) -> int:
     """Study recorded runs, and predict what happens next and which promise breaks."""
     if not lab:
-        usage("which lab? Add LAB=0, for example")
+        usage(f"which lab? Add {example_arguments()[0]}, for example")
     name = find_lab_name(lab)
     found = questions(name)
     if not found and load_lab(name).is_capstone:
@@ -46,6 +48,8 @@ def warmup(lab: str, record_them: bool) -> int:
         for run in recorded(name):
             (folder(name) / f"{run.name}.jsonl").write_bytes(record(loaded, run))
         return PASSED
+    selection = selected_parts(root()) or ()
+    found = [each for each in found if f"{lab_number(name)}{each.part}" in selection] or found
     screen, right = Screen(), 0
     for number, question in enumerate(found, start=1):
         screen.lines([styled(f"Question {number} of {len(found)}", "head")])

@@ -38,6 +38,7 @@ from distlab.core.errors import DistlabError
 from distlab.course.assignments.loading import load_course
 from distlab.course.pages.states import is_settled
 from distlab.course.publish.first_task import with_untouched_parts
+from distlab.grade.loading.offered import example_arguments
 from distlab.grade.project.commands import adapt_commands
 from distlab.grade.project.layout import root
 from distlab.grader.engine.replay import Outcome, Replayed
@@ -69,9 +70,8 @@ def watch(
     """Grade quickly on every save, last counterexample first."""
     if not (assignment or lab or part):
         if (course := load_course()) is not None:
-            usage(
-                f"which assignment or lab? Add ASSIGNMENT={course.assignments[0].id} or LAB=0, for example"
-            )
+            examples = f"ASSIGNMENT={course.assignments[0].id} or {example_arguments()[0]}"
+            usage(f"which assignment or lab? Add {examples}, for example")
         usage("which lab? Add LAB=1, for example")
     if solution != "own":
         usage("watch grades your own work; make grade takes SOLUTION=")

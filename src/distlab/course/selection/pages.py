@@ -37,6 +37,9 @@ _WITH_COMMANDS_TO_TRY = (
 )
 _OF_THE_SITE = ("css/", "js/", "fonts/", "moved.toml")
 _TARGET = re.compile(r"\]\(([^()\s#:]+\.md)[#)]")
+_ROUTE_TABLE = re.compile(r"^\| Part \|.*Self-study route.*\n(?:\|.*\n)+", re.MULTILINE)
+_ROUTE_CELLS = re.compile(r"(?:[^|\n]*\|){2}(?=[^|\n]*\|$)", re.MULTILINE)
+"""The two cells before the points: what a part builds on, and its track."""
 _RECORDED = re.compile(r"^(?:```run|<!-- picture) (lab\w+)", re.MULTILINE)
 
 
@@ -104,11 +107,17 @@ def recorded_labs(docs: Tree) -> set[str]:
 def _without_route(path: str, text: str, lab: Lab, first: Part) -> str:
     """Return a page without the self-study route. Its examples of commands use the ``first`` part instead of lab 0."""
     text = re.sub(r"\nNext on the self-study route: .*\n", "", text)
+    text = _ROUTE_TABLE.sub(lambda table: _ROUTE_CELLS.sub("", table[0]), text)
+    number, code = lab_argument(lab.name), first.code.lower()
+    if path == "docs/tutorial.md":
+        link = f"[part {lab.name_of(first)}]({handout_of(lab.number, first)})"
+        next_step = f"Continue with {link}: run `make grade LAB={number} PART={code}`.\n"
+        text = re.sub(r"Choose where to continue:\n\n(?:- .*\n)+", next_step, text)
     if path == "docs/labs/index.md":
         text = re.sub(r"(?s)(?<=\n)\nDo the first afternoon.*?<!-- END ROUTE -->\n", "", text)
     if path.removeprefix("docs/") in _WITH_COMMANDS_TO_TRY:
-        number = lab_argument(lab.name)
-        text = text.replace("LAB=0 PART=b", f"LAB={number} PART={first.code.lower()}")
+        text = text.replace("LAB=0 PART=b", f"LAB={number} PART={code}")
+        text = text.replace("labs.lab0_rpc import helpers", f"labs.{lab.name} import helpers")
         text = re.sub(r"LAB=0(?! PART=a)", f"LAB={number}", text)  # 0A is in recorded output
         text = text.replace("of lab 0,", f"of lab {number},")
         file = f"FILE=labs/{lab.name}/{first.modules[0]}.py"

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from distlab.core.errors import DistlabError
 from distlab.grade.lab import Lab, Part
-from distlab.grade.project.layout import TUTORIAL, NoSuchThing, root
+from distlab.grade.project.layout import TUTORIAL, NoSuchThing, lab_of, root
 from distlab.grade.project.released import read_released, selected_parts
 
 
@@ -39,6 +39,12 @@ def offered_parts(lab: Lab, among: Sequence[Part] | None = None) -> Sequence[Par
     if not found:
         raise NotSelected(lab.name_of(parts[0]))
     return found
+
+
+def example_arguments() -> tuple[str, str]:
+    """Return a lab and a part that the project has, for messages: ``LAB=0`` and ``PART=b``."""
+    name = next(iter(selected_parts(root()) or ()), "0B")
+    return f"LAB={lab_of(name)}", f"PART={name.removeprefix(lab_of(name)).lower()}"
 
 
 def _is_present(lab: Lab, part: Part) -> bool:
