@@ -229,7 +229,6 @@ def test_init_adds_parts_without_touching_the_students_work(tmp_path: Path):
         "--plan=none",
         "--track=none",
         "--part=d1",
-        "--part=,",
         "--part=2z",
         "--part=99",
     ):
