@@ -198,7 +198,7 @@ def test_a_shared_module_keeps_only_its_published_blocks() -> None:
 def test_the_readme_of_a_course_leads_to_the_assignments(release: Path) -> None:
     readme = (release / "README.md").read_text()
     assert "map of the labs" not in readme
-    assert "`make course` lists" in readme
+    assert "| `make course` | List all assignments" in readme
 
 
 def test_a_part_of_no_assignment_is_withheld_if_it_reveals_an_assigned_one() -> None:
