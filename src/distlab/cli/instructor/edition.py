@@ -10,6 +10,7 @@ import click
 from distlab.cli.program import usage
 from distlab.cli.terminal.screen import Screen
 from distlab.course.publish.edition import Edition
+from distlab.grade.project.layout import lab_of
 
 F = TypeVar("F", bound=Callable[..., Any])
 
@@ -38,12 +39,13 @@ def require_no_edition(assignment: str, solutions: str, early: bool) -> None:
         )
 
 
-def describe(edition: Edition, screen: Screen) -> None:
-    """Print which solutions the release has."""
+def describe(edition: Edition, screen: Screen, through: int) -> None:
+    """Print which solutions the release has. Its last lab has the number ``through``."""
     published = ", ".join(each.id for each in edition.published)
     withheld = ", ".join(e.id for e in edition.course.assignments if e not in edition.published)
     screen.say(f"  assignments: {', '.join(each.id for each in edition.assignments)}")
     screen.say(f"  solutions published: {published or 'none'}; withheld: {withheld or 'none'}")
-    if others := [name for name in edition.withheld if not edition.course.assignment_of(name)]:
+    unassigned = [name for name in edition.withheld if not edition.course.assignment_of(name)]
+    if others := [name for name in unassigned if int(lab_of(name)) <= through]:
         screen.say(f"  also withheld, because they share code with those: {', '.join(others)}")
     screen.say("  packed, without comments: the solutions of parts that are in no assignment")

@@ -80,7 +80,7 @@ def release(
             "  students can unpack them; distlab class flags submissions that copy them", "odd"
         )
     else:
-        describe(edition, screen)
+        describe(edition, screen, through)
         if (out / cutting.MANIFEST).exists() and not (out / released.FILE).exists():
             screen.say(
                 "  the earlier release in OUT had all solutions, and its git history keeps them",
