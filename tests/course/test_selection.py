@@ -53,6 +53,11 @@ def test_a_provided_file_that_only_the_handout_names_is_released():
     assert "lab0_rpc/clocks.py" not in files_for("0B")
 
 
+def test_a_part_gets_the_node_with_which_the_grader_runs_it():
+    managers = {path for path in files_for("3D") if path.endswith("_manager.py")}
+    assert managers == {"lab3_scheduler/packing_manager.py"}
+
+
 def test_a_part_gets_the_files_that_it_imports_from_an_earlier_lab():
     assert "lab1_mapreduce/tasks.py" in files_for("3A")
     assert "lab1_mapreduce/master.py" not in files_for("3A")

@@ -59,6 +59,23 @@ def _files_of(project: Path, lab: Lab, part: Part, skeletons: Skeletons) -> set[
     ahead = [f"{lab.name}/{module}.py" for module in (*part.modules, "own_test")]
     ahead += [path for path in skeletons if path.startswith(f"{lab.name}/") and path[-3:] != ".py"]
     ahead += files_to_read(project, lab, [part], skeletons)
+    return _with_imports([*ahead, *_files_that_run(project, lab, part, skeletons)], skeletons)
+
+
+def _files_that_run(project: Path, lab: Lab, part: Part, skeletons: Skeletons) -> Iterator[str]:
+    """Yield the complete files that use the part, and that the grader loads from ``labs/`` instead of ``given/``."""
+    own = {f"{lab.name}/{module}.py" for module in part.modules}
+    of_parts = {f"{module}.py" for other in lab.parts for module in other.modules}
+    given = project / "grading" / lab.name / "given"
+    for path in skeletons:
+        folder, _, name = path.partition("/")
+        is_loaded = folder == lab.name and name not in of_parts and not (given / name).exists()
+        if is_loaded and own & _with_imports([path], skeletons):
+            yield path
+
+
+def _with_imports(paths: Iterable[str], skeletons: Skeletons) -> set[str]:
+    ahead = list(paths)
     found: set[str] = set()
     while ahead:
         if (path := ahead.pop()) in skeletons and path not in found:
