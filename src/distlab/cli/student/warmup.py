@@ -49,7 +49,7 @@ def warmup(lab: str, record_them: bool) -> int:
             (folder(name) / f"{run.name}.jsonl").write_bytes(record(loaded, run))
         return PASSED
     selection = selected_parts(root()) or ()
-    found = [each for each in found if f"{lab_number(name)}{each.part}" in selection] or found
+    found = tuple(q for q in found if f"{lab_number(name)}{q.part}" in selection) or found
     screen, right = Screen(), 0
     for number, question in enumerate(found, start=1):
         screen.lines([styled(f"Question {number} of {len(found)}", "head")])
