@@ -23,6 +23,12 @@ def is_unchanged(solution):
     require(solution.name != "own", "It is not written.")
 
 
+def is_written(solution):
+    solution.module("keeper")
+    if solution.name in ("{rejected}", "own"):
+        raise NotImplementedError("It has another design.")
+
+
 STORES = Step("stores", "stores", ["keeper.Keeper.on_put"], ["no fault"])
 PARTS = (replace(PARTS[0], steps=[{steps}]),)
 """
@@ -38,9 +44,7 @@ def verified(folder, steps, rejected=""):
 
 
 def test_another_design_may_skip_a_step_that_a_later_one_replaces(tmp_path):
-    done = verified(
-        tmp_path, "step('a', is_unchanged, replaced_by='stores'), STORES", "alternative"
-    )
+    done = verified(tmp_path, "step('a', is_written, replaced_by='stores'), STORES", "alternative")
     assert done.returncode == 0, done.stdout + done.stderr
     assert "ok    steps A: 4 programs" in done.stdout
 
@@ -54,7 +58,7 @@ def test_another_design_may_skip_a_step_that_a_later_one_replaces(tmp_path):
             "alternative: step 2, 'a', does not pass: It has another design. Check only",
         ),
         (
-            "step('a', is_unchanged)",
+            "step('a', is_unchanged, replaced_by='stores'), STORES",
             "variant:answers-twice",
             "variant:answers-twice: step 1, 'a', does not pass",
         ),

@@ -79,7 +79,7 @@ def _too_strict(lab: Lab, part: Part, program: str) -> Iterator[str]:
     elif step := next((one for one in results if one.state not in accepted), None):
         broken = step.failure and step.failure.broken
         reason = broken.reason.removesuffix(".") if broken else step.state
-        if step.unseen:
+        if step.unseen and step.state is not State.SKIPPED:
             reason = f"this never happened: {'; '.join(step.unseen)}"
         yield f"step {step.number}, {step.title!r}, does not pass: {reason}. {advice}"
 
