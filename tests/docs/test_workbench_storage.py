@@ -63,7 +63,7 @@ def parts() -> str:
 
 def visit(page: Page, course: str) -> str:
     """Open a course's workbench; returns the text in the editor."""
-    page.goto(f"/{course}/workbench/index.html")
+    page.goto(f"/{course}/workbench/index.html?part=0A")
     page.wait_for_function(READY)
     return page.inner_text(".cm-content")
 
