@@ -3,7 +3,7 @@
 A step's checks decide whether it passes. Its functions only decide how a step that does not pass is shown: unwritten
 code must not look wrong to a student who works in another order, and one bug must not fail ten steps.
 
-A step passes only if its situations arose, because code that never compacts its log has no trouble with snapshots.
+A step passes only if its situations arose. Otherwise, code that never compacts its log would pass a test of snapshots.
 """
 
 from __future__ import annotations

@@ -287,7 +287,7 @@ class PartResult(Struct, frozen=True):
     so_far: SoFar | UnsetType = UNSET
     """What such a part has instead, if it declares no steps."""
     has_steps_ahead: bool | UnsetType = UNSET
-    """Only for screens: the student has reached the failed step in order, and has not begun the later ones."""
+    """Only for screens: the failed step is the student's current one, and the later steps are unwritten."""
 
     @property
     def unstarted(self) -> tuple[str, ...]:
