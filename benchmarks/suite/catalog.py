@@ -33,6 +33,7 @@ BENCHMARKS = {
     "startup": Benchmark("benchmarks.suite.waiting:startup", 60),
     "checkers": Benchmark("benchmarks.suite.framework:checkers", 120),
     "simulator": Benchmark("benchmarks.suite.framework:simulator", 60),
+    "programs": Benchmark("benchmarks.suite.framework:ordinary_programs", 120),
     "explorer": Benchmark("benchmarks.suite.framework:explorer", 90),
     "famous-bugs": Benchmark("benchmarks.suite.famous_bugs:famous_bugs", 900),
     "scheduler": Benchmark("benchmarks.suite.labs:scheduler", 120, lab=3),

@@ -16,12 +16,7 @@ from benchmarks.simulator import programs
 from benchmarks.simulator.peers import PEERS
 from benchmarks.suite.recorder import Recorder, Run
 from distlab.check import Finding
-from distlab.core import SECOND, Address
-from distlab.core.cluster import Cluster
 from distlab.explore import explore
-from distlab.faults import Noise
-from distlab.hosted import program
-from distlab.sim import Simulation
 from tests.explore import twin
 
 Cases = Callable[[Path], Iterator[public.Case]]
@@ -118,21 +113,25 @@ def simulator(recorder: Recorder) -> None:
     recorder.compare("two nodes", ("messages",), systems, rounds=5)
     for size in (3, 5):
         recorder.compare(f"{size} nodes", ("scenarios",), {"distlab": partial(raft, size)})
-    recorder.table("programs", "Ordinary pyzmq programs", "runs/CPU s", has_ratios=False)
-    runs = partial(_run_programs, recorder.size(200, 2))
-    recorder.compare("a client, two servers, 20 requests", ("programs",), {"distlab": runs})
 
 
-def _run_programs(count: int) -> dict[str, float]:
-    servers = {f"s{port}": program(programs.server, port) for port in (1, 2)}
-    cluster = Cluster({**servers, "client": program(programs.client, 1, 2)})
-    began = time.process_time()
-    for seed in range(count):
-        run = Simulation(cluster, noise=Noise(seed=seed))
-        run.run(SECOND)
-        if not run.probes()[Address("client")].has_exited:
-            raise RuntimeError("the client has not finished")
-    return {"programs": count / (time.process_time() - began)}
+def ordinary_programs(recorder: Recorder) -> None:
+    recorder.table("runs", "A primary copies 50 writes to two backups", "runs/CPU s")
+    seeds = range(recorder.size(200, 2))
+
+    def rate(run: Callable[[int], None]) -> dict[str, float]:
+        run(-1)  # the first run compiles and imports
+        began = time.process_time()
+        for seed in seeds:
+            run(seed)
+        return {"runs": len(seeds) / (time.process_time() - began)}
+
+    missing = recorder.packages("simloop")
+    for row, module in programs.STYLES.items():
+        systems: dict[str, Run | str] = {"distlab": partial(rate, programs.in_distlab(module))}
+        if row == "asyncio":
+            systems["simloop"] = missing or partial(rate, programs.in_simloop)
+        recorder.compare(row, ("runs",), systems, rounds=5)
 
 
 def explorer(recorder: Recorder) -> None:

@@ -3,7 +3,7 @@
 import pytest
 
 from distlab.core import MS
-from distlab.faults import At, Crash, Delay, Drop, Duplicate, Nth, Partition, Pause
+from distlab.faults import At, Crash, Delay, Drop, Duplicate, Nth, Partition, Pause, Survival
 from distlab.sim import ProgramError
 from tests.hosted.running import cluster_of, output_of
 
@@ -35,7 +35,8 @@ FIRST = Nth("b", "a", 1, "Frames")
         ((FIRST, Drop()), "2x3"),
         ((Nth("b", "a", 1, "Dial"), Drop()), "12x3"),
         ((At(200 * MS), Partition((("a",), ("b",)), 500 * MS)), "12x3"),
-        ((At(400 * MS), Crash("a", 250 * MS)), "2x3"),
+        ((At(400 * MS), Crash("a", 250 * MS, Survival.ALL)), "2x3"),
+        ((At(400 * MS), Crash("a", 250 * MS, Survival.NOTHING)), "3"),
     ],
 )
 def test_a_fault_acts_as_it_does_on_tcp(tmp_path, fault, received):

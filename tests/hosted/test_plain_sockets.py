@@ -7,7 +7,7 @@ import socket
 import pytest
 
 from distlab.core import MS
-from distlab.faults import At, Crash, Split
+from distlab.faults import At, Crash, Split, Survival
 from distlab.hosted.members import introduced
 from distlab.hosted.process import _free_unused
 from distlab.hosted.sockets import dispatch
@@ -72,7 +72,8 @@ def test_a_crash_loses_buffered_data_and_leaves_no_socket(tmp_path, mode):
     client = DIAL + f"file = it.makefile({mode!r})\nfile.buffer.write(b'x')\ntime.sleep(9)"
     cluster = cluster_of(tmp_path, a=ACCEPT + READ, b=client)
     before = set(dispatch._handles)
-    assert output_of(cluster, (At(500 * MS), Crash("b")), until=550 * MS) == ["reset"]
+    kill = At(500 * MS), Crash("b", unsynced=Survival.ALL)
+    assert output_of(cluster, kill, until=550 * MS) == ["end"]
     gc.collect()
     _free_unused()
     gc.collect()

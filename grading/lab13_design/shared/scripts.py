@@ -77,4 +77,5 @@ def servers_at(solution: Solution, places: Mapping[Address, str]) -> dict[str, M
 
 def simulated_cluster(solution: Solution, config: ServerConfig) -> Cluster:
     servers = servers_at(solution, {name: f"{name}:{PORT}" for name in config.servers})
-    return introduced(Cluster(servers | {"client": Member(DatagramClient, config, "client")}))
+    client = Member(DatagramClient, config, "client")
+    return introduced(Cluster(servers | {"client": client}), silent_power_failures=True)

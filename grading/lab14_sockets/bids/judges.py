@@ -112,7 +112,8 @@ def _earliest_call(run: Run, record: Message) -> int:
         return 0
     if heard_at.get("Accept") != record.time:
         return record.time
-    if "Close" in heard_at or "Reset" in heard_at:  # It waited for ZeroMQ to reconnect.
+    # After the end of a connection, it waited for ZeroMQ to reconnect.
+    if heard_at.keys() & {"Close", "Hangup", "Reset", "Expiry"}:
         return 0
     # It waited for a new socket's connection, and so is no older than that.
     end = record.event.what.end

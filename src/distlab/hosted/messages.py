@@ -7,12 +7,13 @@ from typing import Any
 
 from msgspec import Struct, field
 
-from distlab.core import Config, Operation, Timer
+from distlab.core import Operation, Timer
 from distlab.hosted.decoding import decoded
-from distlab.sim.packets import Packet, Segment
+from distlab.sim.packets import FsyncReturn as FsyncReturn
+from distlab.sim.packets import Hosted, Packet, Segment
 
 
-class ProgramConfig(Config, frozen=True):
+class ProgramConfig(Hosted, frozen=True):
     file: str
     arguments: tuple[Any, ...] = ()
     module: str = "__main__"
@@ -67,15 +68,8 @@ class FsyncStart(Timer, frozen=True):
     """An ``fsync`` of the program reaches the disk."""
 
 
-class FsyncReturn(Timer, frozen=True):
-    """An ``fsync`` of the program returns."""
-
-    def __repr__(self) -> str:
-        return "the return from an fsync"
-
-
 class SocketTick(Timer, frozen=True):
-    """A socket reconnects, or stops lingering."""
+    """A socket reconnects, stops lingering, or sends or misses a heartbeat."""
 
 
 class Accept(Segment, frozen=True):
@@ -104,6 +98,7 @@ class Frames(Segment, frozen=True):
     """A ZeroMQ message, or a piece of a stream. A stream ends with one that has no frames."""
 
     frames: tuple[bytes, ...]
+    is_data = True
 
     def caption(self) -> str:
         texts = ", ".join(map(decoded, self.frames))
@@ -113,10 +108,27 @@ class Frames(Segment, frozen=True):
 class Subscription(Segment, frozen=True):
     topic: bytes
     is_wanted: bool
+    is_data = True
 
     def caption(self) -> str:
         topic = decoded(self.topic) if self.topic else "everything"
         return f"{'a' if self.is_wanted else 'the end of the'} subscription to {topic}"
+
+
+class Ping(Segment, frozen=True):
+    ttl: int
+    """The milliseconds of silence after which the receiver should disconnect, or 0."""
+    is_data = is_plumbing = True
+
+    def caption(self) -> str:
+        return "a heartbeat of ZeroMQ"
+
+
+class Pong(Segment, frozen=True):
+    is_data = is_plumbing = True
+
+    def caption(self) -> str:
+        return "the reply to a heartbeat of ZeroMQ"
 
 
 class Datagram(Packet, frozen=True):

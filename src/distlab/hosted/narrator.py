@@ -21,7 +21,7 @@ from distlab.hosted.messages import (
     Window,
     payload,
 )
-from distlab.sim.packets import Close, Dial, Packet, Reset, Segment
+from distlab.sim.packets import Close, Dial, Expiry, Packet, Reset, Segment
 from distlab.trace import Event, Kind, Trace
 
 LONG_CAPTION = 50
@@ -96,6 +96,8 @@ class ProgramNarrator(DesignNarrator):
 
     def phrase(self, event: Event) -> str:
         match event.kind, event.what:
+            case Kind.DELIVER, Expiry(peer=peer):
+                return f"gives up a connection with {peer}, which does not answer"
             case Kind.DELIVER, Reset():
                 return f"loses a connection with {event.peer}"
             case Kind.DELIVER, Dial():

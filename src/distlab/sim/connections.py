@@ -2,13 +2,15 @@
 
 Segments travel as datagrams, so every stage of a search can delay or lose them. This module then does what TCP would:
 it restores their order, discards copies, and retries across a partition. A segment that is lost breaks its connection,
-because that is the only way in which TCP loses data. A crash resets the node's connections, as ``kill -9`` does.
+because that is the only way in which TCP loses data. A lost handshake is only sent again.
+
+It also acts for the kernel of a process that has crashed. After ``kill -9``, the kernel closes each connection behind
+the data that has left, or resets it if data is unread. After a power failure, nobody is told (:mod:`.ends`).
 """
 
 from __future__ import annotations
 
 from collections.abc import Callable
-from dataclasses import dataclass, field
 from functools import partial
 
 from msgspec.structs import replace
@@ -17,8 +19,20 @@ from distlab.core.codec import encode
 from distlab.core.errors import BadValue
 from distlab.core.values import Address
 from distlab.faults.timeouts import RETRANSMIT
-from distlab.sim.network import Network, Parcel, readable
-from distlab.sim.packets import Bind, Close, Dial, Packet, Reset, Segment
+from distlab.sim.ends import End, Timers
+from distlab.sim.network import Link, Network, Parcel, readable
+from distlab.sim.packets import (
+    Bind,
+    Close,
+    Dial,
+    Expiry,
+    Hangup,
+    Packet,
+    Patience,
+    Reset,
+    Segment,
+    Unread,
+)
 from distlab.sim.receiver import Receiver
 from distlab.sim.timeline import Timeline
 
@@ -26,48 +40,57 @@ BY_NAME = (b"NAME",)
 """What a listener gets in place of an empty greeting, if the dialer has named its node instead of localhost."""
 
 
-@dataclass(slots=True)
-class _End:
-    owner: Address
-    peer: Address
-    port: int
-    expected: int = 0
-    early: dict[int, Callable[[], None]] = field(default_factory=dict)
-    """The deliveries that wait for an earlier segment."""
-    is_broken: bool = False
-    is_reached_by_name: bool = False
-
-
 class Connections:
     def __init__(self, sim: Timeline, network: Network) -> None:
         self._sim = sim
         self._network = network
         network.recovers = self._recovers
-        self.processes: dict[Address, Receiver] = {}
-        """Each node's latest process. Its machine sends resets in its name, even after a crash."""
-        self._ends: dict[int, _End] = {}
+        self._is_earlier_model = sim.noise.earlier_model is True
+        self._timers = Timers(sim, self._is_answered, self._reset, self._expire)
+        self._processes: dict[Address, Receiver] = {}
+        """Each node's latest process. Its machine sends segments in its name, even after a crash."""
+        self._without_power: set[Address] = set()
+        self._ends: dict[int, End] = {}
+        self._unread: dict[Address, tuple[int, ...]] = {}
         self._owners: dict[tuple[bool, int], dict[Address, bool]] = {}
         """For each TCP or UDP port, the nodes that have bound it, and whether they still hold it."""
 
+    # -- sending --------------------------------------------------------------------------------------------------
+
     def route(self, sender: Address, to: Address, packet: Packet) -> Address | None:
         """Note a packet that is about to be sent. Return its receiver, if it has one."""
-        if isinstance(packet, Bind):
-            self._owners.setdefault((packet.is_tcp, packet.port), {})[sender] = packet.is_bound
-            return None
-        if isinstance(packet, Segment) and not isinstance(packet, Dial):
-            if isinstance(packet, Close):
-                self._ends.pop(packet.end ^ 1, None)
-            # A connection may be closed before its dialer has learned who holds the port.
-            return self._ends[packet.end].owner if packet.end in self._ends else to
-        is_named = to != sender
-        if not is_named:
-            to = self._owner(packet, sender) or sender
-        if isinstance(packet, Dial):
-            self._ends[packet.end] = _End(to, sender, packet.port, is_reached_by_name=is_named)
-            self._ends[packet.end ^ 1] = _End(sender, to, packet.port)
-        return to
+        match packet:
+            case Dial():
+                return self._open(sender, to, packet)
+            case Segment():
+                if (end := self._ends.get(packet.end)) is None:
+                    return to
+                if isinstance(packet, Close):
+                    end.other.is_open = False
+                # A connection may be closed before its dialer has learned who holds the port.
+                return end.owner
+            case Bind():
+                self._owners.setdefault((packet.is_tcp, packet.port), {})[sender] = packet.is_bound
+            case Unread():
+                self._unread[sender] = packet.ends
+            case Patience():
+                if (end := self._ends.get(packet.end)) is not None and end.owner == sender:
+                    self._timers.tune(end, packet)
+            case _:
+                return self._receiver(sender, to, packet)
+        return None
 
-    def _owner(self, packet: Packet, sender: Address) -> Address | None:
+    def _open(self, sender: Address, to: Address, dial: Dial) -> Address:
+        receiver = self._receiver(sender, to, dial)
+        listener = End(dial.end, receiver, dial.port, False, is_reached_by_name=to != sender)
+        dialer = End(dial.end ^ 1, sender, dial.port, True)
+        listener.other, dialer.other = dialer, listener
+        self._ends |= {listener.number: listener, dialer.number: dialer}
+        return receiver
+
+    def _receiver(self, sender: Address, to: Address, packet: Packet) -> Address:
+        if to != sender:
+            return to
         owners = self._owners.get((isinstance(packet, Segment), packet.port), {})
         holders = [node for node in owners if owners[node]]
         if sender in holders:
@@ -77,14 +100,62 @@ class Connections:
                 f"{' and '.join(holders)} have each bound port {packet.port} of localhost; "
                 "give them different ports, or use their names as host names"
             )
-        return next(iter(holders or owners), None)
+        return next(iter(holders or owners), sender)
+
+    def dispatch(
+        self, process: Receiver, link: Link, segment: Segment, blob: bytes, cause: int
+    ) -> None:
+        """Transmit a segment. A crash of its sender can no longer stop it."""
+        if (end := self._ends.get(segment.end ^ 1)) is not None:
+            end.sent = segment.number + 1
+            if segment.is_data:
+                end.last_data = segment.number
+                if end.other.is_forgotten:
+                    self._timers.retransmit(end)
+            elif isinstance(segment, Close):
+                end.is_over = True
+        self._network.dispatch(process, link, segment, blob, cause)
+
+    def _recovers(self, parcel: Parcel, why: str) -> bool:
+        """Handle a segment that has not arrived. Return whether it is sent again."""
+        segment = readable(parcel[1], parcel[2])
+        if not isinstance(segment, Segment):
+            return False
+        end = self._ends.get(segment.end)
+        if end is None or not end.is_open:
+            return False
+        is_handshake = not segment.number and not self._is_earlier_model
+        if isinstance(segment, Reset):
+            pass
+        elif segment.number < end.expected or end.other.is_forgotten:
+            return False
+        elif is_handshake and end.other.is_dialer and not end.other.is_open:
+            end.is_open = False  # the dialer has given up
+            return False
+        elif why == "down" and end.owner not in self._without_power:
+            end.is_open = False
+            self._sim.after(0, self._reset, end.other)
+            return False
+        elif why == "partition" or is_handshake:
+            self._timers.retransmit(end.other)
+        elif why == "down":
+            return False
+        else:
+            self._sim.after(0, self._reset, end)
+            self._sim.after(0, self._reset, end.other)
+            return False
+        self._sim.after(RETRANSMIT, self._network.arrive, parcel)
+        return True
+
+    # -- receiving ------------------------------------------------------------------------------------------------
 
     def admit(self, process: Receiver, segment: Segment, deliver: Callable[[], None]) -> None:
         """Call ``deliver`` when it is the segment's turn, unless it is a copy or its connection has ended."""
-        if (end := self._ends.get(segment.end)) is None:
+        if (end := self._ends.get(segment.end)) is None or not end.is_open:
             return
+        end.heard_at = self._sim.time
         if isinstance(segment, Reset):
-            del self._ends[segment.end]
+            end.is_open, end.is_over = False, True
             deliver()
         elif segment.number >= end.expected:
             end.early.setdefault(segment.number, deliver)
@@ -98,7 +169,7 @@ class Connections:
                 return replace(segment, greeting=BY_NAME)
         return segment
 
-    def _deliver_in_order(self, process: Receiver, end: _End) -> None:
+    def _deliver_in_order(self, process: Receiver, end: End) -> None:
         while process.alive and end.expected in end.early:
             if process.held_until > self._sim.time:  # the previous delivery has paused it
                 process.take(partial(self._deliver_in_order, process), end)
@@ -106,35 +177,60 @@ class Connections:
             end.expected += 1
             end.early.pop(end.expected - 1)()
 
-    def ended(self, node: Address) -> None:
+    # -- crashes --------------------------------------------------------------------------------------------------
+
+    def started(self, process: Receiver) -> None:
+        self._processes[process.address] = process
+        self._without_power.discard(process.address)
+
+    def ended(self, process: Receiver, *, is_silent: bool) -> None:
+        """End the connections of a process whose inbox is about to be discarded."""
+        node = process.address
         for owners in self._owners.values():
             if node in owners:
                 owners[node] = False
-        for number in [number for number, end in self._ends.items() if end.owner == node]:
-            del self._ends[number]
-            self._sim.after(0, self._reset, number ^ 1)
+        is_silent = is_silent and not self._is_earlier_model
+        if is_silent:
+            self._without_power.add(node)
+        unread = self._unread.pop(node, ())
+        is_behind = bool(process.inbox)
+        for end in [end for end in self._ends.values() if end.owner == node]:
+            is_unknown = not (end.is_dialer or end.expected or is_behind)
+            if is_unknown and not self._is_earlier_model:
+                continue  # its Dial is still on the way
+            if is_silent:
+                end.is_forgotten = True
+                if end.other.is_open and end.other.is_unacknowledged:
+                    self._timers.retransmit(end.other)
+            elif end.is_over or not end.other.is_open:
+                pass
+            elif self._is_earlier_model:
+                self._sim.after(0, self._reset, end.other)
+            elif end.sent or not end.is_dialer:
+                is_reset = end.number in unread or (is_behind and end.other.is_unacknowledged)
+                hangup = Hangup(end.port, end.other.number, end.sent, end.expected, is_reset)
+                self._sim.after(0, partial(self._send, node, end.other.owner), hangup)
+            end.is_open, end.is_over = False, True
 
-    def _recovers(self, parcel: Parcel, why: str) -> bool:
-        """Handle a segment that has not arrived. Return whether it is sent again."""
-        segment = readable(parcel[1], parcel[2])
-        if not isinstance(segment, Segment):
-            return False
-        end = self._ends.get(segment.end)
-        if end is None or (segment.number < end.expected and not isinstance(segment, Reset)):
-            return False
-        if why == "down":
-            del self._ends[segment.end]
-        elif why == "partition" or isinstance(segment, Reset):
-            self._sim.after(RETRANSMIT, self._network.arrive, parcel)
-            return True
-        for number in (segment.end, segment.end ^ 1):
-            self._sim.after(0, self._reset, number)
-        return False
+    def _is_answered(self, end: End) -> bool:
+        peer, link = end.other.owner, self._network.link
+        is_linked = link(end.owner, peer).is_open and link(peer, end.owner).is_open
+        return is_linked and peer not in self._without_power
 
-    def _reset(self, number: int) -> None:
-        end = self._ends.get(number)
-        if end is not None and not end.is_broken:
-            end.is_broken = True
-            reset = Reset(end.port, number, 0)
-            link = self._network.link(end.peer, end.owner)
-            self._network.dispatch(self.processes[end.peer], link, reset, encode(reset), 0)
+    def _reset(self, end: End) -> None:
+        if not end.is_open or end.is_broken:
+            return
+        is_accepted = end.is_dialing and end.other.sent and not end.other.is_forgotten
+        if is_accepted and not self._is_earlier_model:  # a reset now would look like a refusal
+            self._sim.after(RETRANSMIT, self._reset, end)
+            return
+        end.is_broken = True
+        self._send(end.other.owner, end.owner, Reset(end.port, end.number, 0))
+
+    def _expire(self, end: End) -> None:
+        end.is_broken = end.is_forgotten = True
+        self._send(end.owner, end.owner, Expiry(end.port, end.number, 0, end.other.owner))
+
+    def _send(self, source: Address, to: Address, segment: Segment) -> None:
+        link = self._network.link(source, to)
+        self._network.dispatch(self._processes[source], link, segment, encode(segment), 0)

@@ -4,7 +4,16 @@ from __future__ import annotations
 
 from typing import ClassVar
 
-from distlab.core.values import Message
+from distlab.core.values import Config, Message, Timer
+
+
+class Hosted(Config, frozen=True, kw_only=True):
+    """The configuration of a member that is a program."""
+
+    fails_silently: bool = False
+    """Whether a power failure leaves its connections half open. Otherwise every crash ends them, as a kill does."""
+    is_earlier_model: bool = False
+    """The simulator copies this from the run's ``Noise``."""
 
 
 class Packet(Message, frozen=True):
@@ -29,6 +38,37 @@ class Bind(Packet, frozen=True):
     is_bound: bool
 
 
+class Unread(Packet, frozen=True):
+    """Tells the simulator which of the sender's ends a kill would reset. It is not transmitted."""
+
+    ends: tuple[int, ...]
+
+
+class Patience(Packet, frozen=True):
+    """Tells the simulator the options of one of the sender's ends, in microseconds. It is not transmitted."""
+
+    end: int
+    timeout: int = 0
+    """``TCP_USER_TIMEOUT``, or 0."""
+    idle: int = 0
+    """The silence after which keepalive probes begin, or 0 for never."""
+    interval: int = 0
+    probes: int = 0
+
+
+class Fsync(Packet, frozen=True):
+    """Asks the simulator for a sync that holds nothing back. It is not transmitted."""
+
+    paths: tuple[str, ...]
+
+
+class FsyncReturn(Timer, frozen=True):
+    """The oldest ``fsync`` of the program returns."""
+
+    def __repr__(self) -> str:
+        return "the return from an fsync"
+
+
 class Segment(Packet, frozen=True):
     """A message in a TCP connection. ``port`` is that of the listening side."""
 
@@ -36,6 +76,8 @@ class Segment(Packet, frozen=True):
     """The ID of the receiving end. That of the other end differs in the lowest bit."""
     number: int
     """Its place in this direction of the connection, from 0."""
+    is_data: ClassVar[bool] = False
+    """Whether the receiving process has to read it."""
 
 
 class Dial(Segment, frozen=True):
@@ -55,6 +97,19 @@ class Close(Segment, frozen=True):
         return f"the {'end' if self.number else 'refusal'} of a connection to port {self.port}"
 
 
+class Hangup(Close, frozen=True):
+    """The kernel's ``Close`` for a process that was killed. Only the simulator sends it."""
+
+    received: int
+    """The number of segments that the process had received."""
+    is_reset: bool
+
+    def caption(self) -> str:
+        if self.is_reset and self.number:
+            return f"the reset of a connection to port {self.port}"
+        return super().caption()
+
+
 class Reset(Segment, frozen=True):
     """Ends a connection at once. Only the simulator sends it."""
 
@@ -62,6 +117,15 @@ class Reset(Segment, frozen=True):
 
     def caption(self) -> str:
         return f"the reset of a connection to port {self.port}"
+
+
+class Expiry(Reset, frozen=True):
+    """The receiver's own kernel gives up on a silent peer. Only the simulator sends it."""
+
+    peer: str
+
+    def caption(self) -> str:
+        return f"the timeout of a connection to port {self.port}"
 
 
 SURVEY = 0

@@ -11,6 +11,7 @@ from pathlib import Path
 
 import msgspec
 from msgspec import Struct
+from msgspec.structs import replace
 
 from distlab import __version__
 from distlab.atomic_files import write_atomically
@@ -20,6 +21,9 @@ from distlab.grade.scenario import Scenario
 from distlab.grader.reports.result import FORMAT
 
 _RUNS = ".distlab/runs"
+
+_EARLIER_MODEL = ("0.3.", "0.4.")
+"""The releases whose runs of programs repeat only with ``Noise.earlier_model``."""
 
 
 class SavedTest(Struct, frozen=True):
@@ -67,7 +71,8 @@ class Counterexample(Struct, frozen=True):
     @property
     def id(self) -> str:
         """Return the counterexample's ID, a hash of six hexadecimal digits."""
-        key = msgspec.json.encode((self.lab, self.part, self.promise, self.scenario, self.solution))
+        scenario = _with_model(self.scenario, msgspec.UNSET)
+        key = msgspec.json.encode((self.lab, self.part, self.promise, scenario, self.solution))
         return f"{zlib.crc32(key):08x}"[:6]
 
 
@@ -124,7 +129,13 @@ def load(name: str) -> Counterexample:
         raise DamagedCounterexample(
             f"{path} has format {found.format}, and this release reads {FORMAT}; {advice}"
         )
+    if found.release.startswith(_EARLIER_MODEL):
+        return replace(found, scenario=_with_model(found.scenario, True))
     return found
+
+
+def _with_model(scenario: Scenario, is_earlier: bool | msgspec.UnsetType) -> Scenario:
+    return replace(scenario, noise=replace(scenario.noise, earlier_model=is_earlier))
 
 
 def known() -> list[str]:

@@ -4,15 +4,20 @@ from __future__ import annotations
 
 import socket
 
-from distlab.hosted.current import refuse
+from distlab.hosted.machine import Connection
 from distlab.hosted.missing import models
+from distlab.hosted.sockets.options import Options, is_known, limits_of, store_option
 
 
 @models(socket.socket, "socket")
 class SocketView:
     family = socket.AF_INET
 
-    def __init__(self, own: object, peer: object = None) -> None:
+    def __init__(
+        self, own: object, peer: object = None, connection: Connection | None = None
+    ) -> None:
+        self.options: Options = {}
+        self._connection = connection
         self._own = own
         self._peer = peer
 
@@ -26,7 +31,11 @@ class SocketView:
         return {"socket": self, "sockname": self.getsockname(), "peername": self.getpeername()}
 
     def setsockopt(self, level: int, option: int, value: object) -> None:
-        """Ignore options that only tune a connection."""
-        tuning = socket.SO_RCVBUF, socket.SO_SNDBUF, socket.SO_KEEPALIVE, socket.SO_REUSEADDR
-        if level != socket.IPPROTO_TCP and not (level == socket.SOL_SOCKET and option in tuning):
-            refuse("this socket option")
+        """TCP's other options only tune a connection."""
+        if level != socket.IPPROTO_TCP or is_known(level, option):
+            store_option(self.options, level, option, value)
+            self.apply_options()
+
+    def apply_options(self) -> None:
+        if self._connection is not None and self.options:
+            self._connection.limit(limits_of(self.options))

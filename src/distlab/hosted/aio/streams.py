@@ -5,15 +5,18 @@ from __future__ import annotations
 import asyncio
 import contextlib
 import errno
+import socket
 from collections.abc import Callable
 from typing import Any
 
 from distlab.hosted.aio.socket_view import SocketView
 from distlab.hosted.current import current, refuse, running
-from distlab.hosted.machine import LOOPBACK, Connection, Greeting, Machine
+from distlab.hosted.descriptors import os_error
+from distlab.hosted.machine import END_SIZE, LOOPBACK, Connection, Greeting, Machine
 from distlab.hosted.messages import Accept, Frames
 from distlab.hosted.missing import models
 from distlab.hosted.sockets.names import Place, ends_of
+from distlab.hosted.sockets.options import resets_on_close
 
 HIGH_WATER = 64 * 1024
 SPLIT_CHANCE = 0.1
@@ -56,6 +59,8 @@ async def create_server(
     if options.get("ssl") or options.get("start_serving") is False:
         refuse("a server with TLS or start_serving=False")
     server = Server(loop, protocol_factory, host, int(port or 0))
+    if options.get("keep_alive"):
+        server.sockets[0].setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, 1)
     await asyncio.sleep(0)
     return server
 
@@ -68,18 +73,21 @@ class Server(asyncio.AbstractServer):
         self._machine = current().machine
         self._port = self._machine.bind(port, self._accept, is_tcp=True)
         ip = self._machine.ip_of(self._machine.address)
-        self._host = ip if host in (ip, self._machine.address) else LOOPBACK
+        own = ip if host in (ip, self._machine.address) else LOOPBACK
+        self._socket = SocketView((own, self._port))
         self._closed = asyncio.Event()
         self.clients: dict[Stream, None] = {}  # ordered, so that a run repeats
 
     @property
     def sockets(self) -> tuple[SocketView]:
-        return (SocketView((self._host, self._port)),)
+        return (self._socket,)
 
     def _accept(self, connection: Connection, greeting: Greeting) -> None:
         stream = Stream(self._loop, self._machine, self._factory, self)
         peer, own = ends_of(self._machine, connection, greeting)
-        stream.attach(connection, own, peer)
+        view = stream.attach(connection, own, peer)
+        view.options.update(self._socket.options)
+        view.apply_options()
         self.clients[stream] = None
         connection.send(Accept, ())
         stream.opened(greeting)
@@ -154,10 +162,14 @@ class Stream(asyncio.Transport):
     def set_write_buffer_limits(self, high: int | None = None, low: int | None = None) -> None:
         self._high_water = HIGH_WATER if high is None else high
 
-    def attach(self, connection: Connection, own: Place, peer: Place) -> None:
+    def attach(self, connection: Connection, own: Place, peer: Place) -> SocketView:
         self._connection = connection
         connection.owner = self
-        super().__init__(SocketView(own, peer).extra_info())
+        view = SocketView(own, peer, connection)
+        if not self._machine.is_earlier_model:
+            connection.aborts = lambda: resets_on_close(view.options) or connection.has_unread()
+        super().__init__(view.extra_info())
+        return view
 
     def _soon(self, action: Callable[..., None], *arguments: object) -> None:
         if not self._loop.is_closed():
@@ -174,7 +186,8 @@ class Stream(asyncio.Transport):
         self._soon(self._resume_writer)
 
     def lost(self) -> None:
-        self._soon(self._end, ConnectionResetError(errno.ECONNRESET, "Connection reset by peer"))
+        code = errno.ETIMEDOUT if self._connection.has_expired else errno.ECONNRESET
+        self._soon(self._end, os_error(code))
 
     def _open(self) -> None:
         if not self._is_over:
@@ -196,6 +209,9 @@ class Stream(asyncio.Transport):
     def write(self, data: Any) -> None:
         self._unsent += memoryview(data)
         current().work(0.2)
+        if self._unsent and not self._connection.is_open and not self._machine.is_earlier_model:
+            self._write_to_closed()
+            return
         self._machine.in_background(self._flush)
         self._machine.let_others_run()
         if len(self._unsent) > self._high_water:
@@ -204,12 +220,18 @@ class Stream(asyncio.Transport):
             self._is_full = True
             self.protocol.pause_writing()
 
+    def _write_to_closed(self) -> None:
+        """The first write to a peer that has closed succeeds, and provokes a reset, which only the next one notices."""
+        connection = self._connection
+        if connection.unacknowledged > END_SIZE:
+            self._end(os_error(errno.EPIPE))
+        connection.room -= len(self._unsent) + END_SIZE
+        self._unsent.clear()
+
     def _flush(self) -> None:
         connection = self._connection
         random = self._machine.random
-        if (
-            self._unsent and connection.end not in self._machine.connections
-        ):  # the peer has closed it
+        if self._unsent and not connection.is_open:  # the peer has closed it
             self._unsent.clear()
             self.lost()
         while self._unsent and connection.room > 0:
@@ -237,9 +259,8 @@ class Stream(asyncio.Transport):
         if self._server is not None:
             del self._server.clients[self]
         if self.connected and not self.connected.done():
-            self.connected.set_exception(
-                ConnectionRefusedError(errno.ECONNREFUSED, "Connect call failed")
-            )
+            code = errno.ETIMEDOUT if self._connection.has_expired else errno.ECONNREFUSED
+            self.connected.set_exception(OSError(code, "Connect call failed"))
         self._soon(self.protocol.connection_lost, error)
 
     def can_write_eof(self) -> bool:

@@ -38,6 +38,7 @@ class OpenFile:
         self.is_blocking = not flags & os.O_NONBLOCK
         self._position = 0
         self._empty_reads = 0
+        self.is_buffered = False
         self._is_huge = isinstance(inode, File) and inode.is_huge
         self._reader = RealReader(inode.real, 0) if self._is_huge else None
 
@@ -82,13 +83,14 @@ class OpenFile:
         return len(data)
 
     def write_at(self, data: bytes, at: int) -> int:
-        """Return where the data went. This never blocks, because threads may share a buffered stream."""
+        """Return where the data went."""
         file = self._file(os.O_RDONLY)
         if data:
             at = len(file.content) if self.flags & os.O_APPEND else at
             volume().write(file, at, data)
             if self.flags & _SYNCING:
-                volume().sync(file)
+                # A buffered stream holds a real lock, to which all of a program's threads look like one.
+                volume().sync(file, blocks=not self.is_buffered)
         return at
 
     def seek(self, offset: int, whence: int) -> int:
@@ -135,11 +137,11 @@ def fstat(fd: int) -> os.stat_result:
 
 
 def _fsync(fd: Any) -> None:
-    """The node holds back whatever follows a sync. The first wait lets other threads reply too early."""
     inode = opened(number_of(fd)).inode
     _hold(1 * MS, FsyncStart())
     volume().sync(inode)
-    _hold(2 * MS, FsyncReturn())
+    if current().machine.is_earlier_model:  # there, the node holds back whatever follows a sync
+        _hold(2 * MS, FsyncReturn())
 
 
 def _hold(microseconds: int, timer: Timer) -> None:

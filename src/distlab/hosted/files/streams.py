@@ -174,6 +174,8 @@ def open_stream(
     raw = FileIO(name, mode.replace("t", ""), closefd, opener)
     if buffering == 0:
         return raw
+    if raw._file:
+        raw._file.is_buffered = True
     buffered: Any = io.BufferedReader if kind == "r" else io.BufferedWriter
     size = buffering if buffering > 1 else _BUFFER
     stream = (io.BufferedRandom if "+" in mode else buffered)(raw, size)

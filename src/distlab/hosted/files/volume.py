@@ -71,12 +71,18 @@ class Volume:
             self._move(file, f"{plain}@log={file.tag}")
         return f"{file.tag}@edits"
 
-    def sync(self, inode: Inode) -> None:
+    def sync(self, inode: Inode, *, blocks: bool = True) -> None:
+        """Block this thread until the disk has finished. Otherwise, the process's later messages wait for that."""
         if not isinstance(inode, File):
-            self.storage.sync(with_names=True)
+            self.storage.sync(with_names=True, is_awaited=blocks)
         elif inode.stored:
             names = [inode.stored, self._log_of(inode)] if inode.tag else [inode.stored]
-            self.storage.sync(*names, with_names=inode.named_at == self.storage.name_syncs)
+            is_new = inode.named_at == self.storage.name_syncs
+            self.storage.sync(*names, with_names=is_new, is_awaited=blocks)
+        if blocks:
+            process, number = current(), self.storage.awaited_syncs
+            with process.threads.interruption():
+                process.wait(lambda: self.storage.finished_syncs >= number)
 
     def own(self, place: Place) -> None:
         """Copy a real file to the disk. No crash may damage what it held before."""
@@ -92,7 +98,7 @@ class Volume:
         file.real, file.stored, file.named_at = "", copy, self.storage.name_syncs
         self._use(file, len(content))
         self.storage.append(copy, content)
-        self.storage.sync(copy, with_names=False)
+        self.storage.sync(copy, with_names=False, is_awaited=False)
         self._move(file, name)
 
     # -- names ----------------------------------------------------------------------------------------------------

@@ -154,6 +154,9 @@ class KernelSocket(Channel):
         self._is_read_shut |= how != socket.SHUT_WR
         self._is_write_shut |= how != socket.SHUT_RD
 
+    def apply_options(self) -> None:
+        """Called when an option has changed."""
+
     def has_received(self, size: int) -> bool:
         """Return whether a peek for all of ``size`` bytes can return."""
         return True

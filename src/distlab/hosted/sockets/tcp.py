@@ -11,16 +11,14 @@ from typing import Any
 from distlab.hosted.current import current
 from distlab.hosted.descriptors import os_error
 from distlab.hosted.injected.splits import split_point
-from distlab.hosted.machine import SMALLEST_BUFFER, Connection, Greeting, Machine
+from distlab.hosted.machine import END_SIZE, SMALLEST_BUFFER, Connection, Greeting, Machine
 from distlab.hosted.messages import Accept, Frames
 from distlab.hosted.sockets import names
 from distlab.hosted.sockets.kernel import KernelSocket, take_from
-from distlab.hosted.sockets.options import resets_on_close
+from distlab.hosted.sockets.options import limits_of, resets_on_close
 
 LARGEST_WHOLE_WRITE = SMALLEST_BUFFER // 2
 """A write up to this size enters a nearly full buffer whole."""
-_END_SIZE = 2
-"""The room that the end of a stream takes."""
 
 
 class TcpSocket(KernelSocket):
@@ -76,9 +74,14 @@ class TcpSocket(KernelSocket):
         self._connection = connection
         connection.owner = self
         connection.aborts = self._aborts
+        self.apply_options()
+
+    def apply_options(self) -> None:
+        if self._connection is not None and self.options:
+            self._connection.limit(limits_of(self.options))
 
     def _aborts(self) -> bool:
-        return bool(self._unread) or resets_on_close(self)
+        return bool(self._unread) or resets_on_close(self.options)
 
     def accept(self) -> tuple[KernelSocket, Any]:
         if not self._backlog:
@@ -217,7 +220,7 @@ class TcpSocket(KernelSocket):
             self._has_eof = self._is_read_shut = True
             if self._has_sent_eof:
                 self.peer = None
-            if not connection.is_open and connection.unacknowledged > _END_SIZE:
+            if not connection.is_open and connection.unacknowledged > END_SIZE:
                 self.lost()
         elif self._is_read_shut and self._has_sent_eof:
             connection.aborts = lambda: True
@@ -230,7 +233,9 @@ class TcpSocket(KernelSocket):
         pass
 
     def lost(self) -> None:
-        if self._is_dialing:
+        if self._connection is not None and self._connection.has_expired:
+            self.error = errno.ETIMEDOUT
+        elif self._is_dialing:
             self.error = errno.ECONNREFUSED
         elif self.peer is not None:
             self.error = errno.EPIPE if self._has_eof else errno.ECONNRESET
