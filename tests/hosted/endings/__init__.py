@@ -1,0 +1,1 @@
+"""Connections that a fault ends, both between real network namespaces and in the simulator."""
