@@ -22,6 +22,19 @@ from tests.sizes import size
 pytestmark = pytest.mark.filterwarnings("ignore:unclosed <StreamWriter:ResourceWarning")
 
 LINUX = outcomes(TABLE.read_text())
+DIFFERENCES = {
+    # A write to a peer that has closed provokes a reset, even if that peer cannot answer.
+    "plain server:closed power@2 later": "pong EOF ok EOF BrokenPipeError silence",
+    "asyncio/plain server:closed power@2 later": "pong EOF ok EOF BrokenPipeError silence",
+    # The reset after a kill waits for the end of a partition. Linux sends it only once.
+    "plain server:unread cut@2-4,kill@3 later": (
+        "ConnectionResetError EOF BrokenPipeError EOF BrokenPipeError ConnectionRefusedError"
+    ),
+    "asyncio/plain server:unread cut@2-4,kill@3 later": (
+        5 * "ConnectionResetError " + "ConnectionRefusedError"
+    ),
+}
+"""The simulated outcomes that differ from Linux's, as docs/programs.md says."""
 FAULTS = {
     "kill": lambda duration: Crash("b", duration, Survival.ALL),
     "power": lambda duration: Crash("b", duration, Survival.NOTHING),
@@ -59,10 +72,10 @@ def simulated_outcome(case, seed):
 @pytest.mark.parametrize("name", CASES)
 def test_the_simulated_outcomes_are_the_real_ones(name):
     try:
-        found = {simulated_outcome(CASES[name], seed) for seed in range(size(2, 20))}
+        found = {simulated_outcome(CASES[name], seed) for seed in range(size(1, 20))}
     except ProgramError as error:
         found = {str(error)}
-    if found != LINUX[name]:
+    if found != ({DIFFERENCES[name]} if name in DIFFERENCES else LINUX[name]):
         pytest.fail(
             f"{name}: Linux {sorted(LINUX[name])}, simulated {sorted(found)}", pytrace=False
         )

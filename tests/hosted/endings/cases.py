@@ -51,7 +51,7 @@ POINTS = {
 ORDERS = {
     "read-first": "@2.5 read read write write",
     "write-first": "@2.5 write write read read",
-    "blocked": "@1.5 read:2 read:2 write write",
+    "blocked": "@1.6 read:2 read:2 write write",
 }
 
 

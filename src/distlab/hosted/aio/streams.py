@@ -142,6 +142,7 @@ class Stream(asyncio.Transport):
         self._is_full = False
         self._wants_eof = False
         self._has_eof = False
+        self._is_pipe_broken = False
         self._is_closing = False
         self._is_over = False
 
@@ -187,7 +188,10 @@ class Stream(asyncio.Transport):
 
     def lost(self) -> None:
         code = errno.ETIMEDOUT if self._connection.has_expired else errno.ECONNRESET
-        self._soon(self._end, os_error(code))
+        if self._has_eof and not self._unsent and not self._machine.is_earlier_model:
+            self._is_pipe_broken = True  # asyncio reads no more, so only a write can notice
+        else:
+            self._soon(self._end, os_error(code))
 
     def _open(self) -> None:
         if not self._is_over:
@@ -222,10 +226,9 @@ class Stream(asyncio.Transport):
 
     def _write_to_closed(self) -> None:
         """The first write to a peer that has closed succeeds, and provokes a reset, which only the next one notices."""
-        connection = self._connection
-        if connection.unacknowledged > END_SIZE:
+        if self._is_pipe_broken or self._connection.unacknowledged > END_SIZE:
             self._end(os_error(errno.EPIPE))
-        connection.room -= len(self._unsent) + END_SIZE
+        self._is_pipe_broken = True
         self._unsent.clear()
 
     def _flush(self) -> None:
