@@ -16,6 +16,7 @@ import tracemalloc
 from collections.abc import Callable
 from dataclasses import dataclass
 from functools import partial
+from operator import call
 from types import ModuleType
 from typing import Any
 
@@ -36,6 +37,7 @@ _ACCESSORS: tuple[tuple[Callable[[], Any], Callable[[Any], object]], ...] = (
     (csv.field_size_limit, csv.field_size_limit),
     (partial(locale.setlocale, locale.LC_ALL), partial(locale.setlocale, locale.LC_ALL)),
 )
+_READERS = [read for read, _ in _ACCESSORS]
 _ABSENT = object()
 
 
@@ -48,10 +50,15 @@ class _Setting:
     is_entered: bool = False
 
 
+def read_settings() -> list[Any]:
+    return list(map(call, _READERS))
+
+
 class Settings:
+    """Only what the process has changed is exchanged in each step."""
+
     def __init__(self) -> None:
         self._all = [_Setting(_get_limit, _set_limit, RECURSION_LIMIT + HEADROOM)]
-        self._all += [_Setting(read, write, read()) for read, write in _ACCESSORS]
         self._patched: set[tuple[object, str]] = set()
 
     def enter(self) -> None:
@@ -61,14 +68,19 @@ class Settings:
             if each.outer != each.inner:
                 each.write(each.inner)
 
-    def leave(self) -> None:
-        """This may be called again if it was interrupted."""
+    def leave(self, outer: list[Any]) -> None:
+        """``outer`` is from :func:`read_settings`. This may be called again if it was interrupted."""
         for each in self._all:
             if each.is_entered:
                 each.inner = each.read()
                 if each.outer != each.inner:
                     each.write(each.outer)
                 each.is_entered = False
+        if read_settings() != outer:
+            for (read, write), value in zip(_ACCESSORS, outer, strict=True):
+                if read() != value:
+                    self._all.append(_Setting(read, write, read()))
+                    write(value)
 
     def assigning(self, owner: object, name: str) -> object:
         """Prepare for an assignment such as ``json.dumps = ...``, and return the attribute's owner."""

@@ -19,7 +19,7 @@ from distlab.core.codec import encode
 from distlab.core.errors import BadValue
 from distlab.core.values import Address
 from distlab.faults.timeouts import RETRANSMIT
-from distlab.sim.ends import End, Timers
+from distlab.sim.ends import Arrival, End, Timers
 from distlab.sim.network import Link, Network, Parcel, readable
 from distlab.sim.packets import (
     Bind,
@@ -41,7 +41,13 @@ BY_NAME = (b"NAME",)
 
 
 class Connections:
-    def __init__(self, sim: Timeline, network: Network) -> None:
+    def __init__(
+        self,
+        sim: Timeline,
+        network: Network,
+        deliver: Callable[[Receiver, Segment, Address, bytes, int], None],
+    ) -> None:
+        self._deliver = deliver
         self._sim = sim
         self._network = network
         network.recovers = self._recovers
@@ -59,16 +65,16 @@ class Connections:
 
     def route(self, sender: Address, to: Address, packet: Packet) -> Address | None:
         """Note a packet that is about to be sent. Return its receiver, if it has one."""
-        match packet:
-            case Dial():
+        if isinstance(packet, Segment):
+            if isinstance(packet, Dial):
                 return self._open(sender, to, packet)
-            case Segment():
-                if (end := self._ends.get(packet.end)) is None:
-                    return to
-                if isinstance(packet, Close):
-                    end.other.is_open = False
-                # A connection may be closed before its dialer has learned who holds the port.
-                return end.owner
+            if (end := self._ends.get(packet.end)) is None:
+                return to
+            if isinstance(packet, Close):
+                end.other.is_open = False
+            # A connection may be closed before its dialer has learned who holds the port.
+            return end.owner
+        match packet:
             case Bind():
                 self._owners.setdefault((packet.is_tcp, packet.port), {})[sender] = packet.is_bound
             case Unread():
@@ -149,25 +155,21 @@ class Connections:
 
     # -- receiving ------------------------------------------------------------------------------------------------
 
-    def admit(self, process: Receiver, segment: Segment, deliver: Callable[[], None]) -> None:
-        """Call ``deliver`` when it is the segment's turn, unless it is a copy or its connection has ended."""
+    def admit(self, process: Receiver, arrival: Arrival) -> None:
+        """Deliver a segment when it is its turn, unless it is a copy or its connection has ended."""
+        segment = arrival[0]
         if (end := self._ends.get(segment.end)) is None or not end.is_open:
             return
         end.heard_at = self._sim.time
         if isinstance(segment, Reset):
             end.is_open, end.is_over = False, True
-            deliver()
+            self._deliver(process, *arrival)
         elif segment.number >= end.expected:
-            end.early.setdefault(segment.number, deliver)
+            # The dialer cannot add this, because the digests of stored runs cover the bytes that it sends.
+            if end.is_reached_by_name and type(segment) is Dial and not segment.greeting:
+                arrival = replace(segment, greeting=BY_NAME), *arrival[1:]
+            end.early.setdefault(segment.number, arrival)
             self._deliver_in_order(process, end)
-
-    def as_received(self, segment: Segment) -> Segment:
-        """Add :data:`BY_NAME`. The dialer cannot, because the digests of stored runs cover the bytes that it sends."""
-        if isinstance(segment, Dial) and not segment.greeting:
-            end = self._ends.get(segment.end)
-            if end and end.is_reached_by_name:
-                return replace(segment, greeting=BY_NAME)
-        return segment
 
     def _deliver_in_order(self, process: Receiver, end: End) -> None:
         while process.alive and end.expected in end.early:
@@ -175,7 +177,7 @@ class Connections:
                 process.take(partial(self._deliver_in_order, process), end)
                 return
             end.expected += 1
-            end.early.pop(end.expected - 1)()
+            self._deliver(process, *end.early.pop(end.expected - 1))
 
     # -- crashes --------------------------------------------------------------------------------------------------
 

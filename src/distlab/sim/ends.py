@@ -11,12 +11,15 @@ from dataclasses import dataclass, field
 
 from distlab.core.values import SECOND, Address
 from distlab.faults.timeouts import RETRANSMIT
-from distlab.sim.packets import Patience
+from distlab.sim.packets import Patience, Segment
 from distlab.sim.timeline import Timeline
 
 CONNECT_TIMEOUT = 127 * SECOND
 DATA_TIMEOUT = 924 * SECOND
 """Linux retransmits for this long, unless ``TCP_USER_TIMEOUT`` is set."""
+
+Arrival = tuple[Segment, Address, bytes, int]
+"""A segment with its sender, its encoding, and the ID of its send event."""
 
 
 @dataclass(slots=True, eq=False)
@@ -31,8 +34,8 @@ class End:
     is_open: bool = True
     """Whether it still receives."""
     expected: int = 0
-    early: dict[int, Callable[[], None]] = field(default_factory=dict)
-    """The deliveries that wait for an earlier segment."""
+    early: dict[int, Arrival] = field(default_factory=dict)
+    """The segments that wait for an earlier one."""
 
     sent: int = 0
     """The number of its segments that have left the process. A crash loses those that still wait in it."""

@@ -1,65 +1,103 @@
-"""Exchanges the attributes of modules and classes. This happens twice in each step, so the loops run in C."""
+"""Exchanges the attributes of modules and classes. Some of this happens in each step, so the loops run in C."""
 
 from __future__ import annotations
 
-import operator
 from collections import deque
-from collections.abc import Iterable
+from collections.abc import Callable
+from operator import attrgetter, call, getitem, itemgetter, setitem
 from types import ModuleType
 from typing import Any
 
+from distlab.hosted.current import running
 from distlab.virtual_stdlib import Replacements
 
+_run = deque[object](maxlen=0).extend
 
-class Attributes:
+
+class _ClassNamespace:
+    """A class's own dictionary cannot be written to."""
+
+    def __init__(self, cls: type) -> None:
+        self._cls = cls
+
+    def __getitem__(self, name: str) -> object:
+        return getattr(self._cls, name)
+
+    def __setitem__(self, name: str, value: object) -> None:
+        setattr(self._cls, name, value)
+
+
+class Variables:
     """A fixed list of attributes, whose values are read and written together."""
 
     def __init__(self, replacements: Replacements) -> None:
-        self._owners: list[object] = []
-        self._names: list[str] = []
-        self.values: list[Any] = []
+        self._namespaces: list[Any] = []
         for owner, values in replacements.items():
-            self._owners += [owner] * len(values)
-            self._names += values
-            self.values += values.values()
+            namespace = _ClassNamespace(owner) if isinstance(owner, type) else vars(owner)
+            self._namespaces += [namespace] * len(values)
+        self._names = [name for values in replacements.values() for name in values]
+        self.values = [value for values in replacements.values() for value in values.values()]
 
     def read(self) -> list[Any]:
-        return list(map(getattr, self._owners, self._names))
+        return list(map(getitem, self._namespaces, self._names))
 
     def write(self, values: list[Any]) -> None:
-        _run(map(setattr, self._owners, self._names, values))
+        _run(map(setitem, self._namespaces, self._names, values))
 
 
-class Functions:
-    """Replacements that all processes share. The real values rarely change, so they are only checked each time."""
+class Dispatchers:
+    """Functions that act as their fakes in a program, and as the real ones elsewhere. So they can stay in place."""
 
-    def __init__(self, replacements: Replacements) -> None:
-        modules = [owner for owner in replacements if isinstance(owner, ModuleType)]
-        self._namespaces = [vars(module) for module in modules]
-        self._fakes = [replacements[module] for module in modules]
-        self._reals = [dict(fakes) for fakes in self._fakes]
-        self._expected = [reals.items() for reals in self._reals]
-        self._present = [namespace.items() for namespace in self._namespaces]
-        self._methods = Attributes({o: v for o, v in replacements.items() if o not in modules})
-        self._real_methods: list[Any] = []
-        self._is_installed = False
+    def __init__(self, fakes: Replacements) -> None:
+        self._reals: Replacements = {owner: {} for owner in fakes}
+        self.all: Replacements = {
+            owner: {name: self._dispatcher(owner, name, fake) for name, fake in values.items()}
+            for owner, values in fakes.items()
+        }
+        self._getters: list[Callable[[Any], object]] = []
+        self._sources: list[object] = []
+        for owner, values in fakes.items():
+            is_module = isinstance(owner, ModuleType)
+            self._getters.append((itemgetter if is_module else attrgetter)(*values))
+            self._sources.append(vars(owner) if is_module else owner)
+        self._with_reals: list[object] = []
+        self._with_dispatchers: list[object] = []
+
+    def _dispatcher(self, owner: object, name: str, fake: Any) -> object:
+        reals = self._reals[owner]
+
+        def chosen(*arguments: object, **options: object) -> object:
+            return (reals[name] if running() is None else fake)(*arguments, **options)
+
+        # Like a built-in function, a static method does not bind when a class stores it.
+        return staticmethod(chosen) if isinstance(owner, ModuleType) else chosen
+
+    def _present(self) -> list[object]:
+        return list(map(call, self._getters, self._sources))
 
     def install(self) -> None:
-        if not all(map(operator.le, self._expected, self._present)):
-            for reals, namespace in zip(self._reals, self._namespaces, strict=True):
-                reals.update({name: namespace[name] for name in reals})
-        self._real_methods = self._methods.read()
-        self._is_installed = True
-        _run(map(dict.update, self._namespaces, self._fakes))
-        self._methods.write(self._methods.values)
+        if (present := self._present()) != self._with_reals:  # the test may patch any of them
+            for owner, dispatchers in self.all.items():
+                for name, dispatcher in dispatchers.items():
+                    if (real := getattr(owner, name)) is not dispatcher:
+                        self._reals[owner][name] = real
+            self._with_reals = present
+        _write(self.all)
+        self._with_dispatchers = self._with_dispatchers or self._present()
+
+    def repair(self) -> None:
+        """Undo what a library has changed for one process, as ``mock.patch`` does."""
+        if self._present() != self._with_dispatchers:
+            _write(self.all)
 
     def remove(self) -> None:
-        """This may be called again if it was interrupted."""
-        if self._is_installed:
-            _run(map(dict.update, self._namespaces, self._reals))
-            self._methods.write(self._real_methods)
-            self._is_installed = False
+        _write(self._reals)
 
 
-def _run(calls: Iterable[object]) -> None:
-    deque(calls, maxlen=0)
+def _write(replacements: Replacements) -> None:
+    for owner, values in replacements.items():
+        if type(owner) is ModuleType:
+            owner.__dict__.update(values)
+        else:
+            for name, value in values.items():
+                setattr(owner, name, value)

@@ -30,7 +30,7 @@ class Obstacle(Protocol):
         """Return the thread that is expected to end a wait for it, if there is one."""
 
 
-@dataclass(eq=False)
+@dataclass(eq=False, slots=True)
 class Thread:
     number: int
     """Its place in the order of starts. The main thread has 0."""
@@ -93,13 +93,19 @@ class Scheduler:
 
     @property
     def due(self) -> int | None:
-        times = (self._rests_until, *(thread.due for thread in self.all))
-        return min((time for time in times if time is not None), default=None)
+        due = self._rests_until
+        for thread in self.all:
+            if thread.due is not None and (due is None or thread.due < due):
+                due = thread.due
+        return due
 
     # -- for the process ------------------------------------------------------------------------------------------
 
     def ready(self) -> list[Thread]:
-        return [thread for thread in self.all if self._can_run(thread)]
+        now = self._machine.now
+        return [
+            one for one in self.all if (one.due is not None and one.due <= now) or one.is_ready()
+        ]
 
     def _can_run(self, thread: Thread) -> object:
         return (thread.due is not None and thread.due <= self._machine.now) or thread.is_ready()
@@ -113,7 +119,8 @@ class Scheduler:
                 self._rests_until = self._machine.now + self._spin
                 self._spin = min(2 * self._spin, LONGEST_SPIN)
                 return
-            self._random.shuffle(ready)
+            if len(ready) > 1:
+                self._random.shuffle(ready)
             for thread in ready:
                 # An earlier one may have taken the lock or the data for which this one waits.
                 if thread is ready[0] or self._can_run(thread):
@@ -123,7 +130,7 @@ class Scheduler:
                     if thread.stack.dead:
                         self.all.remove(thread)
                         self._machine.catch_up()
-            ready = self.ready() if self.has_several or ready != self.all else []
+            ready = self.ready() if len(self.all) > 1 or ready != self.all else []
         self._spin = MS
 
     # -- for the running thread -----------------------------------------------------------------------------------
