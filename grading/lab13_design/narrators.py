@@ -106,8 +106,6 @@ class AnyScript(ProgramNarrator, AnyDesign):
         return detailed(data, self._disputed) if data else super().name(message)
 
     def phrase(self, event: Event) -> str:
-        if event.kind == Kind.WRITE and event.verb == "append":  # an fsync would be a later step
-            return f"writes {event.path!r}"
         if event.kind == Kind.DELIVER and not self._whole(event.what)[1]:
             return f"receives only a piece of {self.name(event.what)} from {event.peer}"
         return super().phrase(event)

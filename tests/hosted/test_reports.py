@@ -1,6 +1,7 @@
 """Errors and refusals fail the test, at the user's line."""
 
 import pickle
+import signal
 
 import pytest
 import zmq
@@ -30,6 +31,12 @@ def check(tmp_path, monkeypatch):
         "sqlite3.connect('made')",
         "input()",
         "import signal; signal.setitimer(signal.ITIMER_REAL, 0)",
+        "import signal; signal.setitimer(signal.ITIMER_PROF, 0)",
+        "import signal; signal.sigtimedwait([signal.SIGUSR1], 0)",
+        "import _thread, signal; _thread.interrupt_main(signal.SIGWINCH)",
+        "import faulthandler; faulthandler.dump_traceback_later(1e6)",
+        "import multiprocessing as m; m.Semaphore(0).acquire(timeout=0.01)",
+        "import multiprocessing.connection as m; m.Listener()",
         "zmq.Context().socket(zmq.XPUB)",
         "zmq.Context().socket(zmq.PUB).bind('ipc://*')",
         "zmq.Context().socket(zmq.SUB).conflate = 1",
@@ -51,6 +58,35 @@ def test_a_shared_library_cannot_use_the_real_pyzmq(check):
         check(
             "from tests.hosted.test_processes import zmq\nzmq.Context.instance().socket(zmq.PULL)"
         )
+
+
+def test_a_program_does_not_change_how_the_test_gets_signals(tmp_path):
+    script = """
+        import signal, socket
+        signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGWINCH])
+        print(signal.set_wakeup_fd(socket.socket().fileno()))
+    """
+    assert output_of(cluster_of(tmp_path, a=script)) == ["-1"]
+    assert signal.SIGWINCH not in signal.pthread_sigmask(signal.SIG_BLOCK, [])
+
+
+def test_the_connections_of_multiprocessing_run(tmp_path):
+    script = """
+        import multiprocessing, threading
+        from multiprocessing.connection import Client, Listener
+        listener = Listener(("localhost", 7000), authkey=b"key")
+        threading.Thread(target=lambda: listener.accept().send([1])).start()
+        with multiprocessing.RLock(), Client(("localhost", 7000), authkey=b"key") as link:
+            print(link.poll(1), link.recv())
+            try: link.recv()
+            except EOFError: print("closed")
+    """
+    assert output_of(cluster_of(tmp_path, a=script)) == ["True [1]", "closed"]
+
+
+def test_an_unwritten_function_of_a_program_is_reported_at_its_line(check):
+    with pytest.raises(ProtocolFailure, match=r"(?s)^NotImplementedError.*a\.py:2"):
+        check("pass\nraise NotImplementedError")
 
 
 def with_failing_task(statements):

@@ -5,6 +5,7 @@ import sys
 import pytest
 
 from distlab.sim.nodes import ProgramError
+from distlab.testing import ProtocolFailure, check_protocol
 from tests.hosted.running import cluster_of, output_of
 
 
@@ -54,6 +55,36 @@ def test_a_librarys_global_lock_and_imported_functions_are_simulated(tmp_path, i
     cluster = cluster_of(tmp_path, a=script)
     assert [output_of(cluster), output_of(cluster)] == [["1001", "1002"]] * 2
     assert type(sys.modules["library"].lock).__module__ == "_thread"
+
+
+@pytest.mark.parametrize(
+    "imports",
+    [
+        "import library",
+        "from b import library",
+        "library = __import__('importlib').import_module('library')",
+    ],
+)
+def test_a_report_of_runs_that_differ_names_the_shared_library(
+    tmp_path, monkeypatch, install, imports
+):
+    monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
+    install("import itertools\ntickets = itertools.count()")
+    (tmp_path / "b.py").write_text("import library")
+    send = "socket.socket(type=socket.SOCK_DGRAM).sendto(b'%d' % next(library.tickets), ('a', 1))"
+    cluster = cluster_of(tmp_path, a=f"import socket\n{imports}\n{send}")
+    with pytest.raises(ProtocolFailure) as failure:
+        check_protocol(cluster, check=lambda run: True, faults=[], runs=1, walks=False)
+    report = " ".join(str(failure.value).split())
+    assert "packages=['library']" in report
+    assert "outside the node" not in report
+
+
+def test_the_random_bytes_that_urllib_has_kept_repeat(tmp_path):
+    cluster = cluster_of(
+        tmp_path, a="import urllib.request as r\nprint(r.HTTPDigestAuthHandler().get_cnonce(''))"
+    )
+    assert output_of(cluster) == output_of(cluster)
 
 
 def test_a_librarys_thread_local_data_keeps_its_initial_values(tmp_path, install):

@@ -19,13 +19,15 @@ from distlab.core.errors import EndlessPrints
 
 PRINT_LIMIT = 1 << 26
 """The maximum number of characters that a program may print in one run."""
+LOG_INSTEAD = ", or use self.log"
+"""The end of the advice about that limit, which applies only to nodes."""
 
 
 def check_printed(count: int) -> None:
     """Raise ``EndlessPrints`` if ``count`` characters are more than :data:`PRINT_LIMIT`."""
     if count > PRINT_LIMIT:
         raise EndlessPrints(
-            f"it has printed more than {PRINT_LIMIT >> 20} MB in one run: print less, or use self.log"
+            f"it has printed more than {PRINT_LIMIT >> 20} MB in one run: print less{LOG_INSTEAD}"
         )
 
 

@@ -83,3 +83,5 @@ class Problem(Struct, frozen=True):
     """The exception's class name, or another label that the program's messages cannot change. Empty in old results."""
     breaks_isolation: bool = False
     """Whether the sandboxed program ended its process or sent invalid data. If so, the whole part fails."""
+    advice: str = ""
+    """What to look for if an ordinary program is not deterministic. A node's problem has none."""

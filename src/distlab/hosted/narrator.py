@@ -121,6 +121,8 @@ class ProgramNarrator(DesignNarrator):
                 return ProtocolNarrator.phrase(self, event)
             case Kind.DROP, (Segment() as segment, "loss" | "drop"):
                 return f"never receives {self.name(segment)}, because its connection with {event.peer} breaks"
+            case Kind.WRITE, ("append", path, _):  # an fsync would be a later step
+                return f"writes {path!r}"
             case Kind.TIMER, Timeout():
                 return "reaches the end of a sleep or timeout"
             case Kind.TIMER, FsyncStart():

@@ -206,7 +206,7 @@ def local_words(kind: str, what: Any, peer: str = "") -> str:
         case Kind.JOB_END:
             return f"job {name_of(what[0])} {_ended(what[1])}"
         case Kind.WRITE:
-            return f"{what[0]} {what[1]} ({what[2]} bytes)"
+            return f"{what[0]} {what[1]}" + f" ({what[2]} bytes)" * (what[2] is not None)
         case Kind.SYNC:
             return f"sync of {' '.join(what)} begins"
         case Kind.SYNCED:

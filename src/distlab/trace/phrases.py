@@ -164,6 +164,12 @@ def _disk_phrase(verb: str, path: str, size: int) -> str:
             return f"truncates {path!r}"
         case "replace":
             return f"renames a file to {path!r}"
+        case "change":  # this and the following verbs occur only in a program's run
+            return f"writes {path!r}"
+        case "mkdir":
+            return f"creates the directory {path!r}"
+        case "move":
+            return f"renames a directory to {path!r}"
     return f"writes {counted(size, 'byte')} to {path!r}"
 
 

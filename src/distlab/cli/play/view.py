@@ -8,6 +8,8 @@ from collections.abc import Iterable
 from itertools import islice, takewhile
 from typing import Any
 
+from msgspec.structs import replace
+
 from distlab.check import kept
 from distlab.cli.play.hiding import CLASSIFIED, Hidden, class_of
 from distlab.cli.play.moves import UNTIL_HEALED, Moves, Offers
@@ -18,6 +20,7 @@ from distlab.faults import At, Fault, Nth
 from distlab.grade.narrator import Narrator
 from distlab.grade.runs.perform import as_run
 from distlab.grade.scenario import Call
+from distlab.grader.failures.programs.paths import ProgramPaths
 from distlab.hosted.messages import Invoke
 from distlab.hosted.narrator import is_plumbing
 from distlab.sim.packets import Packet
@@ -49,10 +52,12 @@ class View:
             probes = playback.probes()
             self._leaders = {*playback.leaders()}
         self.run = as_run(playback, playback.stage, playback.scenario, probes)
+        self._paths = ProgramPaths(playback.cluster, playback.trace, playback.losses)
+        self._shown = replace(self.run, trace=self._paths.trace)
         try:
-            self._narrator = narrator(self.run, "", kept())
+            self._narrator = narrator(self._shown, "", kept())
         except Exception:
-            self._narrator = Narrator(self.run, "", kept())
+            self._narrator = Narrator(self._shown, "", kept())
         self._narrator.is_example = True
         self._narrator.at = self._narrator.end = len(playback.trace)
         self.states: dict[str, Json] = {}
@@ -74,13 +79,13 @@ class View:
             self.offers[key] = usable
             return {"key": key, "text": text, "moves": list(usable), "disabled": disabled, **more}
 
-        events = {event.id: event for event in playback.trace.events}
+        events = self._shown.trace.by_id()
         flying = [(n, m) for n, m in enumerate(moves.messages) if not hidden.covers(m.sent, events)]
         timers = [(at[0], n, t) for n, p in playback.up.items() for t, at in p.timers.items()]
         timers.sort(key=lambda timer: timer[:2])
         nodes = [
             row(node, node, moves.of_node(node), role=member.role)
-            | {"state": self.states.get(node), "unsynced": playback.devices[node].files.unsynced()}
+            | {"state": self.states.get(node), "unsynced": self._unsynced(node)}
             | {"conditions": moves.conditions(node), "isLeader": node in self._leaders}
             | {"lastState": self._last_state(node)}
             for node, member in playback.cluster.members.items()
@@ -96,7 +101,7 @@ class View:
             if at not in hidden.nodes and type(t).__name__ not in hidden.classes
         ]
         faults = [
-            row(f"fault {n}", _fault_words(fault), moves.of_fault(fault))
+            row(f"fault {n}", _fault_words(self._paths.in_trigger(fault)), moves.of_fault(fault))
             for n, fault in enumerate(scenario.plan.faults[-MOST_ROWS:])
         ]
         calls = [
@@ -123,6 +128,10 @@ class View:
             "canPartition": moves.can_partition(),
         }
 
+    def _unsynced(self, node: Address) -> list[str]:
+        names = self._playback.devices[node].files.unsynced()
+        return sorted({self._paths.of(node, name) for name in names})
+
     def _state_of(self, address: str, node: Node, probe: object) -> Json:
         state: Json = {"summary": {}, "fields": {}}
         with contextlib.suppress(Exception):
@@ -142,7 +151,7 @@ class View:
         self, events: dict[int, Event], hidden: Hidden, evidence: Iterable[int]
     ) -> list[Event]:
         """Return the latest events that are not hidden. Of the current step, only handshakes can be."""
-        recent = self._playback.trace.events[: -MOST_SEARCHED - 1 : -1]
+        recent = self._shown.trace.events[: -MOST_SEARCHED - 1 : -1]
         drawn = [
             *islice(hidden.remaining(recent, events, self._playback.significance), MOST_EVENTS)
         ]

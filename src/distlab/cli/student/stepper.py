@@ -56,7 +56,7 @@ class StepView:
 def state_change(states: Any, node: str, width: int) -> list[Text]:
     """Return lines that show the node's state, with the old and new values of each changed field."""
     if not states:
-        return [styled(f"  no handler of {node or 'any node'} runs here: no state changes", "dim")]
+        return [styled(f"  no code of {node or 'any node'} runs here: no state changes", "dim")]
     before, after = states
     lines = [styled(f"  state of {node}:", "head")]
     for name in {**before, **after}:

@@ -189,7 +189,8 @@ class FailureScreen:
             said.append((words.get(problem.state, "Problem"), problem.text, "bad"))
             handling = f", handling {problem.handling}" * bool(problem.handling)
             said.append(("On", problem.node and cut(problem.node + handling, width * 3 // 2), ""))
-            said.append(("", _VARIES * (problem.state is State.NOT_DETERMINISTIC), ""))
+            if problem.state is State.NOT_DETERMINISTIC:
+                said.append(("", problem.advice or _VARIES, ""))
         expected, got = from_the_difference(broken.expected, broken.got, width)
         return [*said, ("Expected", expected, "good"), ("Got", got, "bad")]
 

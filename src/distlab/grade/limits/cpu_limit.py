@@ -53,6 +53,9 @@ BUSY_LIMIT = 3.0
 IN_C = 3.0
 """The CPU seconds beyond the limit after which the kernel terminates a process that is stuck in a C call."""
 
+_set_timer = signal.setitimer
+"""The timers are renewed while a simulated program runs, for which this function is replaced."""
+
 
 class Stuck(BaseException):
     """Raised inside code that exceeds its time limit. It is a ``BaseException`` so that ``except Exception`` misses
@@ -154,8 +157,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         if not HAS_TIMERS:
             self._watch.stop()
             return
-        signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-        signal.setitimer(signal.ITIMER_PROF, 0)
+        _set_timer(signal.ITIMER_VIRTUAL, 0)
+        _set_timer(signal.ITIMER_PROF, 0)
         signal.signal(signal.SIGVTALRM, self._before)
         self._calls.end()
         stop_tracing()
@@ -169,8 +172,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
     def _start_timers(self, seconds_left: float) -> None:
         if not self.is_suspended:
             tick = TICK * slowness()
-            signal.setitimer(signal.ITIMER_VIRTUAL, tick, tick)
-            signal.setitimer(signal.ITIMER_PROF, seconds_left + IN_C)
+            _set_timer(signal.ITIMER_VIRTUAL, tick, tick)
+            _set_timer(signal.ITIMER_PROF, seconds_left + IN_C)
 
     def _tick(self, signum: int, frame: FrameType | None) -> None:
         # Raising inside ``__exit__`` would leave the timer running, which would interrupt the code after the block.
@@ -188,7 +191,7 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         is_over = _used() >= self._until
         if (left := self._first_until - _used()) > 0:
             # The kernel's timer also counts system time, which is high when the program runs in the sandbox.
-            signal.setitimer(signal.ITIMER_PROF, left + IN_C)
+            _set_timer(signal.ITIMER_PROF, left + IN_C)
         self._suspect(lasting)
         looping = None
         if is_over:
@@ -244,8 +247,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         """Turn off the current limit, and later ones until ``is_suspended`` is reset."""
         cls.is_suspended = True
         if HAS_TIMERS:
-            signal.setitimer(signal.ITIMER_VIRTUAL, 0)
-            signal.setitimer(signal.ITIMER_PROF, 0)
+            _set_timer(signal.ITIMER_VIRTUAL, 0)
+            _set_timer(signal.ITIMER_PROF, 0)
 
     @classmethod
     @contextlib.contextmanager

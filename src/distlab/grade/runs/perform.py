@@ -24,6 +24,7 @@ from distlab.core.errors import (
     plain,
 )
 from distlab.core.files import Files
+from distlab.core.log import LOG_INSTEAD
 from distlab.core.values import Address, Operation
 from distlab.faults import AnyAction, Fault
 from distlab.grade.lab import EVENT_LIMIT, Part, Promise, Run, Stage
@@ -267,8 +268,11 @@ def problem_of(
         frames = student_frames(inner.__traceback__, solution, looping)
     inner = source.explained(inner, solution.folders)
     kind = type(inner).__name__
+    is_script = part is not None and any(map(solution.is_script, part.modules))
+    model = part and part.failure_model
+    is_program = is_script or bool(model and node in model.programs)
     match inner:
-        case NotImplementedError():
+        case NotImplementedError() if is_script or not is_program:
             state, text = State.NOT_STARTED, plain(str(inner)) or "not started"
         case Stuck() if simulation is not None and simulation.processed > MANY_EVENTS:
             # On a slow machine, a livelock hits the time limit before it reaches the event limit.
@@ -276,9 +280,11 @@ def problem_of(
             text = (
                 "Livelock: the program kept handling events until the run reached its time limit."
             )
-        case Stuck() if part is not None and any(map(solution.is_script, part.modules)):
-            state, kind = State.STUCK, Stuck.__name__
-            text = "The script ran up to the time limit without waiting. Look for an infinite loop."
+        case Stuck() if is_program:
+            state, kind, what = State.STUCK, Stuck.__name__, "script" if is_script else "program"
+            text = (
+                f"The {what} ran up to the time limit without waiting. Look for an infinite loop."
+            )
         case Stuck():
             state, kind = State.STUCK, Stuck.__name__
             text = f"{_unfinished(inner, frames)} within the time limit. Look for an infinite loop."
@@ -306,6 +312,12 @@ def problem_of(
             if problem is None:
                 return None
             state, text, kind = problem.state, problem.text, problem.kind or "invalid result"
+    if is_program:
+        text = text.removesuffix(LOG_INSTEAD)
+    if kind == Runaway.__name__ and (is_program or (model and model.programs)):
+        text += (
+            " Look for messages that multiply, or for a loop with a very short sleep or timeout."
+        )
     if (unset := start_of_unset(inner, solution)) is not None:
         start, why = unset
         text = f"{text.removesuffix('.')}. {why}."

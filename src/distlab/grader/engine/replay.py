@@ -49,6 +49,7 @@ from distlab.grader.failures.failure_location import (
 )
 from distlab.grader.failures.own_errors import collected_errors
 from distlab.grader.failures.prints import printed_in_run
+from distlab.grader.failures.programs.paths import ProgramPaths, shown_performance
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.story import with_story
@@ -128,9 +129,11 @@ def replay(
             unexplained=tuple(errors),
         )
         return Replayed(Outcome.BROKEN, broken, trace=trace, digest=performance.digest)
-    if missed := _missed(saved.scenario, performance):
-        return Replayed(Outcome.VOID, missed=tuple(map(trigger_words, missed)), trace=trace)
     assert performance.run is not None
+    if missed := _missed(saved.scenario, performance):
+        paths = ProgramPaths(performance.run.cluster, performance.run.trace)
+        words = tuple(trigger_words(paths.in_trigger(fault)) for fault in missed)
+        return Replayed(Outcome.VOID, missed=words, trace=trace)
     result = _run_neighbors(lab, part, solution, saved, performance.run, neighbours, progress)
     return msgspec.structs.replace(result, trace=trace)
 
@@ -244,7 +247,7 @@ def _judged(
                 size,
                 decisive=line,
                 earlier_step=earlier_step(performance, verdict, solution),
-                standing=standing(performance, verdict),
+                standing=standing(shown_performance(performance), verdict),
             )
             return shown, shown_by(performance, verdict)
     return None, ()

@@ -25,6 +25,7 @@ from distlab.grade.solution import Solution
 from distlab.grader.engine.direct_tests import import_problem
 from distlab.grader.engine.step_checks import with_step_promises
 from distlab.grader.failures.failure_location import decisive_event, troubled_by
+from distlab.grader.failures.programs.paths import ProgramPaths
 from distlab.grader.reports.sources import Source, label
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Event
@@ -133,7 +134,7 @@ def find_stop(part: Part, solution: Solution, test: FailedTest, number: int | No
         called = entries[number - 1][1]
         return Stop(number - 1, f"Call {number} of {len(entries)} into your code: {called}()")
 
-    events = steps(rerun.simulation.trace)
+    events = steps(ProgramPaths(rerun.simulation.cluster, rerun.simulation.trace).trace)
     if number is None:
         performance = perform(
             watching(part, test.promise), solution, test.scenario, record=EVERYTHING

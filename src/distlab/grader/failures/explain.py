@@ -37,6 +37,7 @@ from distlab.grader.failures.failure_location import (
 from distlab.grader.failures.minimise import BUDGET
 from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
+from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.shrinking import Shrinking, Symptom, is_same_violation
@@ -238,7 +239,7 @@ class Explainer:
             was="" if smallest == scenario else scenario.size(),
             decisive=decisive_line(performance, final, self.solution),
             earlier_step=earlier_step(performance, final, self.solution),
-            standing=standing(performance, final),
+            standing=standing(shown_performance(performance), final),
             printed=printed_in_run(performance),
         )
         failure, has_line = performance.job_failure, bool(shown.decisive)

@@ -25,6 +25,7 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.failures.own_errors import described, note_error
+from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.reports.result import State
 from distlab.hosted.members import programs_of
 from distlab.hosted.narrator import WAITS_AT, for_diagrams, waiting_places
@@ -66,7 +67,7 @@ class Recording(Struct):
 
     def save(self, name: str, evidence: Sequence[int], file: Path | None = None) -> None:
         """Write the run to ``file``, which defaults to ``.distlab/runs/<name>.trace.jsonl``."""
-        run = self.performance.run
+        run = shown_performance(self.performance).run
         if run is None:
             return
         trace, events = run.trace, run.trace.events

@@ -22,6 +22,7 @@ from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
 from distlab.grader.failures.own_errors import attempting
+from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.story_captions import Captions
 from distlab.grader.failures.story_events import (
@@ -68,6 +69,7 @@ def tell(
 
     ``also`` holds the IDs of additional events to show.
     """
+    recording = replace(recording, performance=shown_performance(recording.performance))
     run = recording.performance.run
     assert run is not None
     with attempting("describe the run in this lab's terms", solution):

@@ -20,7 +20,6 @@ from distlab.core.errors import DistlabError, HarnessBug, ScenarioError
 from distlab.faults import Crash, Fault, Plan, Survival
 from distlab.grade.failure_model import Calls
 from distlab.grade.lab import RECORD_MESSAGES, Lab, Part, Run, Schedule, Solution, Stage
-from distlab.grade.problems import Problem, State
 from distlab.grade.runs.perform import judge, operation_of, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.stability import quiet_from
@@ -36,7 +35,7 @@ from distlab.grader.protocols.sweeps import Sweeps, with_milder_faults
 from distlab.grader.protocols.walks import Walks
 from distlab.grader.reports.result import Break
 from distlab.grader.reports.sources import Source, read_label
-from distlab.grader.stages.determinism import first_difference
+from distlab.grader.stages.determinism import first_difference, varying
 from distlab.grader.stages.stage import SearchStage, Subject
 from distlab.grader.stages.surveys import Place
 from distlab.hosted.members import programs_of, source_files
@@ -135,7 +134,7 @@ class ProtocolTest:
         if found.promise and (scenario := found.scenario):
             again = perform(part, solution, scenario)
             if text := first_difference(part, solution, scenario, again):
-                problem = Problem(State.NOT_DETERMINISTIC, text)
+                problem = varying(part, solution, scenario, text)
                 found = Found(Break(text, found.shown.found, problem=problem), scenario)
         with closing(Explainer(self.lab, part, solution, seed, "own", lambda: None)) as explainer:
             if budget.seconds:

@@ -31,6 +31,10 @@ DIFFERENT: Final = (
     "The same scenario ran differently when every node got a fresh process at each start. Either nodes "
     "share memory (a global variable, for example), or a node keeps in-memory state across a crash."
 )
+DIFFERENT_SCRIPT: Final = (
+    "The same scenario ran differently when the script got a fresh interpreter at each start. It keeps data "
+    "outside its own variables and files, where another process or a restart finds it."
+)
 
 
 class HiddenStateCheck:

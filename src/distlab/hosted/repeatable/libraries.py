@@ -18,7 +18,9 @@ from typing import Any
 from distlab.hosted.settings import Settings
 from distlab.hosted.threads.locks import Lock, RLock
 
-_NEVER = sys.stdlib_module_names | {"distlab", "zmq", "pytest", "hypothesis", "greenlet"}
+OURS = {"distlab", "zmq", "pytest", "hypothesis", "greenlet"}
+_NEVER = (sys.stdlib_module_names - {"telnetlib", "urllib"}) | OURS
+"""The simulator itself uses the standard library. It does not use these two, which keep a clock and ``urandom``."""
 _FRESH: dict[type, Callable[[], object]] = {
     _thread.LockType: Lock,
     vars(_thread)["RLock"]: RLock,

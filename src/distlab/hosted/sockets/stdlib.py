@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import _socket
+import multiprocessing.connection
 import os
 import select
 import selectors
@@ -12,11 +13,11 @@ import time
 from functools import partial
 from typing import Any
 
-from distlab.hosted.current import current, refuse
+from distlab.hosted.current import current, refuse, running
 from distlab.hosted.refusals import refusing
 from distlab.hosted.sockets import dispatch, names, pairs, polling
 from distlab.hosted.sockets.handles import simulated
-from distlab.virtual_stdlib import Replacements
+from distlab.virtual_stdlib import Replacements, StandsForBase
 
 _PollLike = vars(selectors)["_PollLikeSelector"]
 
@@ -48,7 +49,29 @@ def socket_functions() -> Replacements:
         default: {"select": partial(_poll, default.select)},
         selectors.SelectSelector: {"select": partial(_select, selectors.SelectSelector.select)},
         socketserver: {"time": _monotonic},
+        multiprocessing.connection: {"Connection": _Connection},
     }
+
+
+_RealConnection: Any = multiprocessing.connection.Connection
+
+
+class _Connection(_RealConnection, metaclass=StandsForBase):  # type: ignore[misc]
+    """Python's class keeps the real ``os.read``, ``os.write`` and ``os.close`` in default arguments."""
+
+    def __init__(self, *arguments: object, **options: object) -> None:
+        self._process = running()
+        super().__init__(*arguments, **options)
+
+    def _send(self, data: bytes) -> None:
+        super()._send(data, os.write)
+
+    def _recv(self, size: int) -> object:
+        return super()._recv(size, os.read)
+
+    def _close(self) -> None:
+        if running() is self._process:  # the garbage collector may free it anywhere
+            os.close(self._handle)
 
 
 def _duplicate(number: int) -> int:

@@ -31,10 +31,11 @@ def thread_functions() -> Replacements:
     return {
         _thread: {
             **ids,
-            "allocate_lock": Lock,
+            **dict.fromkeys(("allocate_lock", "allocate"), Lock),
             "LockType": Lock,
             "RLock": RLock,
-            "start_new_thread": lifecycle.start_function,
+            **dict.fromkeys(("start_new_thread", "start_new"), lifecycle.start_function),
+            "stack_size": lambda size=0: 0,
             "_count": lambda: len(current().threads.all) - 1,
         },
         threading: {
