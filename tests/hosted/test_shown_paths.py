@@ -8,7 +8,7 @@ from distlab.cli.play.session import Request, Subject
 from distlab.core import MS, SECOND
 from distlab.faults import At, Crash, Doing, FailSync, Plan, Survival
 from distlab.grader.failures.counterexample import known, load, trace_file
-from distlab.grader.failures.programs.paths import ProgramPaths
+from distlab.hosted.decoding.paths import ProgramPaths
 from distlab.sim import Simulation
 from distlab.testing import ProtocolFailure, Scenario, check_protocol
 from distlab.trace import EVERYTHING, Kind

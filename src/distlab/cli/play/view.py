@@ -20,7 +20,7 @@ from distlab.faults import At, Fault, Nth
 from distlab.grade.narrator import Narrator
 from distlab.grade.runs.perform import as_run
 from distlab.grade.scenario import Call
-from distlab.grader.failures.programs.paths import ProgramPaths
+from distlab.hosted.decoding.paths import ProgramPaths
 from distlab.hosted.messages import Invoke
 from distlab.hosted.narrator import is_plumbing
 from distlab.sim.packets import Packet

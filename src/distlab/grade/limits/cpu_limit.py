@@ -53,9 +53,6 @@ BUSY_LIMIT = 3.0
 IN_C = 3.0
 """The CPU seconds beyond the limit after which the kernel terminates a process that is stuck in a C call."""
 
-_set_timer = signal.setitimer
-"""The timers are renewed while a simulated program runs, for which this function is replaced."""
-
 
 class Stuck(BaseException):
     """Raised inside code that exceeds its time limit. It is a ``BaseException`` so that ``except Exception`` misses
@@ -80,6 +77,9 @@ _NEARLY_ALL = 0.75
 """The share of a limit that one call must use before other processes treat it as a hang."""
 
 HAS_TIMERS = hasattr(signal, "setitimer")
+if HAS_TIMERS:
+    # The timers are also renewed while a simulated program runs, in which this function is refused.
+    _set_timer = signal.setitimer
 
 TURNS = 4_000_000
 """The number of loop iterations that count as one CPU second when interval timers are unavailable."""

@@ -49,11 +49,11 @@ from distlab.grader.failures.failure_location import (
 )
 from distlab.grader.failures.own_errors import collected_errors
 from distlab.grader.failures.prints import printed_in_run
-from distlab.grader.failures.programs.paths import ProgramPaths, shown_performance
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break
+from distlab.hosted.decoding.paths import ProgramPaths, shown_performance
 from distlab.sim import stream
 from distlab.trace import Kind
 

@@ -25,8 +25,8 @@ from distlab.grade.solution import Solution
 from distlab.grader.engine.direct_tests import import_problem
 from distlab.grader.engine.step_checks import with_step_promises
 from distlab.grader.failures.failure_location import decisive_event, troubled_by
-from distlab.grader.failures.programs.paths import ProgramPaths
 from distlab.grader.reports.sources import Source, label
+from distlab.hosted.decoding.paths import ProgramPaths
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING, Event
 from distlab.trace.labels import event_words, milliseconds

@@ -37,13 +37,13 @@ from distlab.grader.failures.failure_location import (
 from distlab.grader.failures.minimise import BUDGET
 from distlab.grader.failures.own_errors import attempting, collected_errors
 from distlab.grader.failures.prints import printed_in_run
-from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.failures.shrinking import Shrinking, Symptom, is_same_violation
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break, Frame, Problem, State
 from distlab.grader.reports.sources import Source, label
+from distlab.hosted.decoding.paths import shown_performance
 
 EVENTS = 1_000_000
 """The largest event budget for minimizing one scenario. Most scenarios need far fewer events."""

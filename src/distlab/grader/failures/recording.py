@@ -25,8 +25,8 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.failures.own_errors import described, note_error
-from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.reports.result import State
+from distlab.hosted.decoding.paths import shown_performance
 from distlab.hosted.members import programs_of
 from distlab.hosted.narrator import WAITS_AT, for_diagrams, waiting_places
 from distlab.hosted.node import Program

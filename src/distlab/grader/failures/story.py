@@ -22,7 +22,6 @@ from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
 from distlab.grader.failures.own_errors import attempting
-from distlab.grader.failures.programs.paths import shown_performance
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.story_captions import Captions
 from distlab.grader.failures.story_events import (
@@ -45,6 +44,7 @@ from distlab.grader.failures.story_ranks import preferring, ranked
 from distlab.grader.failures.story_state import StoryState
 from distlab.grader.failures.story_variety import Variety
 from distlab.grader.reports.result import State
+from distlab.hosted.decoding.paths import shown_performance
 from distlab.hosted.messages import Timeout
 from distlab.hosted.narrator import ProgramNarrator
 from distlab.trace import Event, Kind

@@ -9,7 +9,7 @@ from distlab.grade.problems import Problem, State
 from distlab.grade.runs.perform import Performance, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.failures.programs.paths import shown_performance
+from distlab.hosted.decoding.paths import shown_performance
 from distlab.hosted.node import Program
 from distlab.sim import Simulation
 from distlab.trace import EVERYTHING
