@@ -22,7 +22,8 @@ from distlab.trace.labels import printable
 
 Losses = Mapping[int, tuple[str, ...]]
 
-_NAME = re.compile(r"(.*?)(?:(?:@\d+(?=@copy))?@(dir|log|edits|gone|copy)(?:=(.*?))?)?(@old)?")
+_DEEPEST = 100
+_NAME = re.compile(r"(?s)(.*?)(?:(?:@\d+(?=@copy))?@(dir|log|edits|gone|copy)(?:=(.*?))?)?(@old)?")
 _DISK_ERROR = re.compile(r"(?:(?<=cannot read )|(?<= bytes in )).*|(?<=sync of ).*(?= failed: )")
 _WITH_NAMES = (Kind.WRITE, Kind.SYNC, Kind.SYNCED, Kind.SYNC_FAILED, Kind.STOP)
 
@@ -45,15 +46,15 @@ class _Files:
         self._is_converting = False
         """Whether the next rename only completes a copy, or gives a file its log."""
 
-    def path(self, stored: str, seen: tuple[str, ...] = ()) -> str:
+    def path(self, stored: str, depth: int = 0) -> str:
         if stored == "/":
             return WORKING_DIRECTORY
         name, kind, _ = _parts(stored)
         top, slash, rest = name.partition("/")
         if slash and top in self._starts:
             start = self._starts[top]
-        elif (slash or kind == "edits") and top in self._named and top not in seen:
-            start = self.path(self._named[top], (*seen, top))
+        elif (slash or kind == "edits") and top in self._named and depth < _DEEPEST:
+            start = self.path(self._named[top], depth + 1)
         else:
             start = _unescaped(top.partition("@")[0])
         return start + slash + _unescaped(rest)
@@ -69,7 +70,7 @@ class _Files:
             case Kind.WRITE:
                 return self._write(*event.what)
             case Kind.SYNC | Kind.SYNCED | Kind.SYNC_FAILED:
-                is_copy = event.kind != Kind.SYNC_FAILED and event.what[0].endswith("@copy")
+                is_copy = event.kind != Kind.SYNC_FAILED and "".join(event.what).endswith("@copy")
                 return None if is_copy else tuple(dict.fromkeys(map(self.path, event.what)))
         return _DISK_ERROR.sub(lambda found: self._listed(found[0]), event.what)
 
