@@ -43,6 +43,7 @@ from distlab.grader.failures.shrinking import Shrinking, Symptom, is_same_violat
 from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break, Frame, Problem, State
 from distlab.grader.reports.sources import Source, label
+from distlab.hosted.decoding.paths import shown_performance
 
 EVENTS = 1_000_000
 """The largest event budget for minimizing one scenario. Most scenarios need far fewer events."""
@@ -238,7 +239,7 @@ class Explainer:
             was="" if smallest == scenario else scenario.size(),
             decisive=decisive_line(performance, final, self.solution),
             earlier_step=earlier_step(performance, final, self.solution),
-            standing=standing(performance, final),
+            standing=standing(shown_performance(performance), final),
             printed=printed_in_run(performance),
         )
         failure, has_line = performance.job_failure, bool(shown.decisive)

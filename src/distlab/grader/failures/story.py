@@ -44,6 +44,7 @@ from distlab.grader.failures.story_ranks import preferring, ranked
 from distlab.grader.failures.story_state import StoryState
 from distlab.grader.failures.story_variety import Variety
 from distlab.grader.reports.result import State
+from distlab.hosted.decoding.paths import shown_performance
 from distlab.hosted.messages import Timeout
 from distlab.hosted.narrator import ProgramNarrator
 from distlab.trace import Event, Kind
@@ -68,6 +69,7 @@ def tell(
 
     ``also`` holds the IDs of additional events to show.
     """
+    recording = replace(recording, performance=shown_performance(recording.performance))
     run = recording.performance.run
     assert run is not None
     with attempting("describe the run in this lab's terms", solution):
