@@ -5,9 +5,9 @@ A change that leaked would affect the other members, the later runs, and the gra
 
 from __future__ import annotations
 
+import _locale
 import csv
 import gc
-import locale
 import os
 import resource
 import socket
@@ -28,6 +28,7 @@ HEADROOM = 300
 """The frames of the simulator and the test count toward the recursion limit, so the real limit is this much higher."""
 
 _get_limit, _set_limit = sys.getrecursionlimit, sys.setrecursionlimit
+_all_locales = partial(_locale.setlocale, _locale.LC_ALL)
 _ACCESSORS: tuple[tuple[Callable[[], Any], Callable[[Any], object]], ...] = (
     (sys.getswitchinterval, sys.setswitchinterval),
     (sys.get_int_max_str_digits, sys.set_int_max_str_digits),
@@ -35,7 +36,7 @@ _ACCESSORS: tuple[tuple[Callable[[], Any], Callable[[Any], object]], ...] = (
     (gc.get_debug, gc.set_debug),
     (socket.getdefaulttimeout, socket.setdefaulttimeout),
     (csv.field_size_limit, csv.field_size_limit),
-    (partial(locale.setlocale, locale.LC_ALL), partial(locale.setlocale, locale.LC_ALL)),
+    (_all_locales, _all_locales),
 )
 _READERS = [read for read, _ in _ACCESSORS]
 _ABSENT = object()

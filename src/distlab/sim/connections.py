@@ -185,22 +185,24 @@ class Connections:
         self._processes[process.address] = process
         self._without_power.discard(process.address)
 
-    def ended(self, process: Receiver, *, is_silent: bool) -> None:
+    def cut_power(self, node: Address) -> None:
+        """Silence the node's machine until it starts again. Call this before its process ends."""
+        if not self._is_earlier_model:
+            self._without_power.add(node)
+
+    def ended(self, process: Receiver) -> None:
         """End the connections of a process whose inbox is about to be discarded."""
         node = process.address
         for owners in self._owners.values():
             if node in owners:
                 owners[node] = False
-        is_silent = is_silent and not self._is_earlier_model
-        if is_silent:
-            self._without_power.add(node)
         unread = self._unread.pop(node, ())
         is_behind = bool(process.inbox)
         for end in [end for end in self._ends.values() if end.owner == node]:
             is_unknown = not (end.is_dialer or end.expected or is_behind)
             if is_unknown and not self._is_earlier_model:
                 continue  # its Dial is still on the way
-            if is_silent:
+            if node in self._without_power:
                 end.is_forgotten = True
                 if end.other.is_open and end.other.is_unacknowledged:
                     self._timers.retransmit(end.other)

@@ -38,4 +38,4 @@ class SocketView:
 
     def apply_options(self) -> None:
         if self._connection is not None and self.options:
-            self._connection.limit(limits_of(self.options))
+            self._connection.tune(limits_of(self.options))

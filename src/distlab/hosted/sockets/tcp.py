@@ -78,7 +78,7 @@ class TcpSocket(KernelSocket):
 
     def apply_options(self) -> None:
         if self._connection is not None and self.options:
-            self._connection.limit(limits_of(self.options))
+            self._connection.tune(limits_of(self.options))
 
     def _aborts(self) -> bool:
         return bool(self._unread) or resets_on_close(self.options)
