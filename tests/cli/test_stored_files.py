@@ -175,6 +175,17 @@ def test_a_counterexample_of_a_consensus_protocol_still_fails(
 
 
 @pytest.mark.system
+def test_a_run_of_a_script_keeps_the_crashes_and_syncs_of_its_release(project, capsys):
+    """With today's model of connections and syncs, this run of a threaded Raft shows no failure."""
+    program = lzma.decompress((ROOT / "tests/stored/1356c527-late-vote.py.xz").read_bytes())
+    shutil.copytree(ROOT / "labs/lab13_design", project / "labs/lab13_design")
+    (project / "labs/lab13_design/kv.py").write_bytes(program)
+    stored = ROOT / "tests/stored/1356c527-late-vote.json"
+    assert run(["replay", "--id", str(stored), "--solution", "own"]) == FAILED
+    assert "breaks DP-S1, as before" in capsys.readouterr().out
+
+
+@pytest.mark.system
 @pytest.mark.parametrize(
     ("commit", "name", "promise"),
     [

@@ -10,6 +10,7 @@ import random
 import signal
 import subprocess
 import sys
+import threading
 import time
 import weakref
 
@@ -23,6 +24,7 @@ from distlab.faults import At, Crash, JumpClock
 from distlab.grade.limits.cpu_limit import Stuck, processor_time
 from distlab.hosted import program
 from distlab.hosted.process import Process
+from distlab.sim import Simulation
 from tests.hosted.running import cluster_of, output_of, simulated
 
 UNREPEATABLE = """
@@ -125,6 +127,33 @@ def test_modules_are_private_and_the_tests_own_state_is_untouched(tmp_path):
     assert output_of(cluster_of(tmp_path, b=script, a=script)) == ["Point(x=[None])"]
     assert state() == before
     assert "helper" not in sys.modules
+
+
+@pytest.mark.parametrize(
+    "patch",
+    [
+        "time.time = int",
+        "vars(time)['time'] = int",
+        "time.__dict__.update(time=int)",
+        "from unittest import mock; mock.patch('time.time', int).start()",
+    ],
+)
+def test_a_patch_of_a_simulated_function_reaches_no_other_member(tmp_path, patch):
+    before = time.time
+    reader = "import time; time.sleep(1); print(time.time() > 0)"
+    cluster = cluster_of(tmp_path, b=f"import time; {patch}; time.sleep(2)", a=reader)
+    assert output_of(cluster) == ["True"]
+    assert time.time is before
+
+
+def test_the_test_sees_its_own_functions_between_two_steps(tmp_path, monkeypatch):
+    monkeypatch.setattr(time, "time", lambda: 5.0)
+    simulation = Simulation(cluster_of(tmp_path, a="import time; print(time.time() > 5)"))
+    seen = []
+    simulation.watch_steps(lambda *step: seen.append((time.time(), type(threading.Lock()))))
+    simulation.run(SECOND)
+    assert seen == [(5.0, type(threading.Lock()))]
+    assert simulation.probes()["a"].output == ["True"]
 
 
 @pytest.mark.parametrize(
