@@ -103,6 +103,7 @@ nav:
           - labs/lab12-live.md
       - "13 Design your own protocol":
           - labs/lab13.md
+          - labs/lab13-raft.md
           - labs/lab13-script.md
           - labs/lab13-causal.md
           - labs/lab13-bounded.md

@@ -22,7 +22,7 @@ def update(texts: dict[str, str]) -> None:
     for lab in map(load_definition, lab_names()):
         for part in lab.parts:
             if part.steps:
-                file = f"docs/{handout_of(lab.number, part)}"
+                file = f"docs/{part.steps[0].page or handout_of(lab.number, part)}"
                 texts[file] = with_steps(texts.get(file) or (root() / file).read_text(), lab, part)
 
 
@@ -33,7 +33,8 @@ def with_steps(page: str, lab: Lab, part: Part) -> str:
         found = re.compile(section).search(page, position)
         if not found:
             raise SystemExit(
-                f"docs/{part.page} needs the heading ### Step {{#{step.section}}} after those of the earlier steps"
+                f"docs/{step.page or part.page} needs the heading ### Step {{#{step.section}}} "
+                "after those of the earlier steps"
             )
         heading = f"{found[1]} Step {number}: {step.title} {{#{step.section}}}"
         body = _GENERATED.sub("", found[2]).strip("\n")

@@ -7,13 +7,14 @@ from distlab.grade.mutants import mutants_in, variants_in
 from distlab.grade.project.system import KeptCluster, System
 from distlab.grade.rules.own_invariants import with_own_invariants
 from grading.lab13_design import causality, compaction, replication, sharding
+from grading.lab13_design.replication.raft import invariants
 
 LAB = Lab(
     number=13,
     name="lab13_design",
     title="Design your own protocol",
     parts=(
-        with_own_invariants(replication.PART, "DP-I1"),
+        with_own_invariants(replication.PART, "DP-I1", provided=invariants.provided),
         with_own_invariants(causality.PART, "DP-I2", "replica"),
         with_own_invariants(compaction.PART, "DP-I3"),
         with_own_invariants(sharding.PART, "DP-I4"),

@@ -12,6 +12,7 @@ from grading.lab13_design.replication import judges
 from grading.lab13_design.replication.cluster import cluster
 from grading.lab13_design.replication.generate import TARGET, generate
 from grading.lab13_design.replication.schedules import SCHEDULES
+from grading.lab13_design.replication.steps import STEPS
 
 PART = Part(
     code="A",
@@ -23,6 +24,7 @@ PART = Part(
     failure_model=failure_models.REPLICATION,
     generate=generate,
     schedules=SCHEDULES,
+    steps=STEPS,
     faults=frozenset((FaultKind.REDELIVERY,)),
     runs=20,
     adversary=TARGET,

@@ -70,7 +70,8 @@ def with_untouched_step(lab: str, result: PartResult) -> PartResult:
     if step is None or not step.has_failed or before.number != step.number:
         return result
     if before.code != _digest(lab, part, step):
-        is_midway = before.is_task and step.number < len(part.steps)
+        # A free design has no stubs that would tell how far it is.
+        is_midway = part.has_free_design or (before.is_task and step.number < len(part.steps))
         return replace(result, has_steps_ahead=True) if is_midway else result
     to_do = replace(step, state=State.NOT_STARTED, failure=None)
     return replace(result, steps=tuple(to_do if one is step else one for one in result.steps or ()))

@@ -233,6 +233,10 @@ class Step(Struct, frozen=True):
     """Tests that show why the step is needed. Until it is begun, the student sees the first that their code fails."""
     extends: Sequence[str] = ()
     """The functions of earlier parts that the step changes."""
+    page: str = ""
+    """The page with the step's section, if that is not the part's handout."""
+    is_optional: bool = False
+    """Whether no promise needs the step. Its failure is then shown as a reason to take it, and not as a mistake."""
 
 
 class Exhaustive(Struct, frozen=True, kw_only=True):
@@ -454,7 +458,8 @@ class Part(Struct, frozen=True, kw_only=True, metaclass=WithOldFields):
         """Return the link to the section of a promise or a step, such as ``labs/lab1.md#atomic-commit``."""
         if "#" in promise.section:
             return promise.section
-        file = self.page.partition("#")[0]
+        own = promise.page if isinstance(promise, Step) else ""
+        file = (own or self.page).partition("#")[0]
         return f"{file}#{promise.section}" if promise.section else self.page
 
     @property

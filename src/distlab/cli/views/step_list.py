@@ -49,8 +49,16 @@ class StepList:
         shown = {step.number for step in (*failed, *[*passed, *waiting][-_MOST_PASSED:])}
         lines: list[Text] = []
         if current is not None and has_all_points:
-            text = f"The part has full points, but step {current.number} does not pass."
-            lines += (styled(line, "odd") for line in wrapped(text, width, "  "))
+            text, style = (
+                f"The part has full points, but step {current.number} does not pass.",
+                "odd",
+            )
+            if is_optional(self.lab, self.part, current):
+                text, style = (
+                    f"The part has full points. Step {current.number} is optional.",
+                    "good",
+                )
+            lines += (styled(line, style) for line in wrapped(text, width, "  "))
         for step in steps:
             is_open = step is current or step.has_failed
             if is_open or step.number in shown or self.is_whole:
@@ -70,12 +78,16 @@ class StepList:
             commands = [("hint", f"make hint {which}"), ("read", f"docs/{current.page}")]
             if current.motive and (run := current.motive.counterexample):
                 commands.insert(0, ("why", f"make replay ID={run}"))
-            if not (current.unwritten or current.failure or current.unseen):
+            if not (current.unwritten or current.failure or current.unseen or current.motive):
                 text = "If you have done that already, see why its check fails."
                 lines += map(styled, wrapped(text, width, _INDENT, _INDENT))
                 commands.append(("why", f"make grade {which} DETAILS=1"))
             lines += command_lines(commands, width)
         return lines
+
+
+def is_optional(lab: LabResult, part: PartResult, step: StepResult) -> bool:
+    return load_definition(lab.name).part(part.code).steps[step.number - 1].is_optional
 
 
 def word_of(step: StepResult, is_open: bool) -> tuple[str, str]:

@@ -1,6 +1,7 @@
 """Lets students state invariants of their own design, which cost no points.
 
 They list them as ``ALWAYS`` in the module of their node, in the notation of :mod:`distlab.grade.runs.invariants`.
+A part may provide further ones for programs that opt in, also for scripts.
 Only the runs of :func:`watching` call them, and those never decide points.
 A sandbox hides the nodes' fields, so they are not checked there.
 """
@@ -8,7 +9,7 @@ A sandbox hides the nodes' fields, so they are not checked there.
 from __future__ import annotations
 
 import sys
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from functools import lru_cache, partial
 
 from msgspec.structs import replace
@@ -27,27 +28,43 @@ SECONDS = 1.0
 
 _MONITOR, _MISTAKE = "own invariants", "faulty invariants"
 
+Provided = Callable[[Solution], Sequence[Callable[..., object]]]
+
 
 class _AllHold:
     """The judge of the promise. It finds no violation in a run that was not watched."""
 
-    def __init__(self, role: str) -> None:
+    def __init__(self, role: str, provided: Provided) -> None:
         self.role = role
+        self.provided = provided
 
     def __call__(self, run: Run) -> Verdict:
         return _all_hold(run)
 
 
-def with_own_invariants(part: Part, code: str, role: str = "server") -> Part:
-    """Return the part with a promise for the invariants over the nodes with this role."""
+def with_own_invariants(
+    part: Part, code: str, role: str = "server", provided: Provided = lambda solution: ()
+) -> Part:
+    """Return the part with a promise for the invariants over the nodes with this role.
+
+    ``provided`` returns the part's own invariants for a program.
+    """
     assert part.cluster is not None
-    promise = Promise(code, TITLE, 0, "invariants", judge=_AllHold(role))
+    promise = Promise(code, TITLE, 0, "invariants", judge=_AllHold(role, provided))
     return replace(part, promises=(*part.promises, promise))
 
 
 def invariants_promise(promises: Iterable[Promise]) -> Promise | None:
     """Return the promise that stands for the student's invariants, if it is one of these."""
     return next((each for each in promises if isinstance(each.judge, _AllHold)), None)
+
+
+def can_be_checked(part: Part, promise: Promise, solution: Solution) -> bool:
+    """Return False for a program in the sandbox, and for a script to which no provided invariant applies."""
+    assert isinstance(promise.judge, _AllHold)
+    if solution.is_sandboxed:
+        return False
+    return not any(map(solution.is_script, part.modules)) or bool(promise.judge.provided(solution))
 
 
 def watching(part: Part, code: str | None = None) -> Part:
@@ -58,18 +75,20 @@ def watching(part: Part, code: str | None = None) -> Part:
     assert part.cluster is not None
     assert isinstance(promise.judge, _AllHold)
     build = part.cluster
-    role = promise.judge.role
+    role, provided = promise.judge.role, promise.judge.provided
 
     @lru_cache(maxsize=1)  # a claim remembers across runs that it does not return
-    def stated(program: type) -> Sequence[Claim]:
-        return claims(_listed_for(program), "invariant")
+    def stated(program: type, solution: Solution) -> Sequence[Claim]:
+        return claims([*_listed_for(program), *provided(solution)], "invariant")
 
     def cluster(solution: Solution, scenario: Scenario) -> Stage:
         stage = build(solution, scenario)
         if solution.is_sandboxed:
             return stage
         try:
-            found = stated(stage.cluster.members[stage.cluster.with_role(role)[0]].program)
+            found = stated(
+                stage.cluster.members[stage.cluster.with_role(role)[0]].program, solution
+            )
         except ScenarioError as error:
             return replace(stage, notes={**stage.notes, _MISTAKE: f"In ALWAYS, {error}."})
         return _watched(stage, found, role) if found else stage

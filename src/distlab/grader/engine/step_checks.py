@@ -18,6 +18,7 @@ from msgspec.structs import replace
 from distlab.grade.lab import Lab, Part, Promise, Schedule, Step, UnitTest
 from distlab.grade.problems import ACCEPTED, NO_ANSWER, OTHER_DESIGN, SETTLED
 from distlab.grade.project.placeholders import placeholders
+from distlab.grade.rules.own_invariants import invariants_promise
 from distlab.grade.runs.perform import Performance
 from distlab.grade.solution import Solution
 from distlab.grader.engine.direct_tests import import_problem, relative_source, run_unit_tests
@@ -99,6 +100,9 @@ class StepChecks:
                 result = replace(result, state=State.NOT_GRADED, unwritten=reached, unseen=later)
             elif failure and failure[0].state is State.UNKNOWN:
                 result = replace(result, unseen=failure[0].unseen)
+            elif failure and step.is_optional and failure[0].state is State.FAILED:
+                motive = _explained(failure, explainer, defers).broken if is_current else None
+                result = replace(result, motive=motive or UNSET)
             elif failure and result.state not in SETTLED:
                 result = replace(result, costs_points=not failure[0].is_step)
                 if is_begun and (is_current or (new and not has_failed)):
@@ -191,7 +195,10 @@ class StepChecks:
         judging.test(trial, self._progress)
         if crash := judging.crashes.first():
             findings.lose_all(crash.problem, crash.found, crash.scenario)
-        for promise in findings.promises:
+        if findings.broken:  # an invariant may show the first wrong step of this run
+            judging.check_invariants(self._progress)
+        invariants = invariants_promise(findings.promises)
+        for promise in sorted(findings.promises, key=lambda each: each is not invariants):
             if found := findings.broken.get(promise.code):
                 return findings.result(promise, None, ""), found
         return None
