@@ -3,8 +3,22 @@
 import pytest
 
 from distlab.core import MS, SECOND
-from distlab.faults import At, Crash, Delay, Doing, Drop, Nth, Partition, SlowDisk, Survival
+from distlab.faults import (
+    At,
+    Crash,
+    Delay,
+    Doing,
+    Drop,
+    FailSync,
+    Nth,
+    Partition,
+    Pause,
+    Plan,
+    SlowDisk,
+    Survival,
+)
 from distlab.hosted.labs import introduced
+from distlab.testing import Scenario, check_protocol
 from tests.hosted.running import cluster_of, output_of
 
 HEAD = "import asyncio, contextlib, os, socket, threading, time\n"
@@ -83,6 +97,53 @@ def test_a_kill_ends_a_connection_behind_the_data_that_has_left(tmp_path, client
 )
 def test_a_loss_breaks_only_an_open_connection(tmp_path, client, faults, seen):
     assert output_of(cluster_of(tmp_path, a=client, b=WRITES), *faults) == seen.split()
+
+
+@clients
+@pytest.mark.parametrize(
+    "faults",
+    [
+        [(Doing("b", "send", "Accept"), Crash("b", 10 * MS, Survival.NOTHING))],
+        [(At(90 * MS), Pause("b", SECOND)), (At(150 * MS), Crash("b", 10 * MS, Survival.NOTHING))],
+        [(At(90 * MS), Crash("b", 500 * MS, Survival.NOTHING))],
+    ],
+)
+def test_connect_outlasts_a_power_failure(tmp_path, client, faults):
+    cluster = cluster_of(tmp_path, a=client, b=WRITES)
+    assert output_of(cluster, *faults) == ["connected", "one", "two", "end"]
+
+
+def test_a_failed_sync_ends_a_connection_although_it_discards_data(tmp_path):
+    server = HEAD + (
+        "it = socket.create_server(('', 7000)).accept()[0]\n"
+        "file = open(os.open('f', os.O_CREAT | os.O_WRONLY | os.O_SYNC), 'wb'); time.sleep(0.1)\n"
+        "file.write(b'x'); file.flush(); it.send(b'one'); time.sleep(0.001); it.send(b'two'); time.sleep(9)"
+    )
+    cluster = cluster_of(tmp_path, a=READS, b=server)
+    for at in range(202, 206):
+        faults = (At(MS), FailSync("b")), (At(at * MS), Pause("b", 50 * MS))
+        assert output_of(cluster, *faults) == ["connected", "end"]
+
+
+@pytest.mark.parametrize(
+    ("survival", "told"),
+    [
+        (Survival.ALL, "a receives the end of a connection to port 7000 from b"),
+        (Survival.NOTHING, "a still has a connection from before b's power failure"),
+    ],
+)
+def test_a_report_tells_how_a_connection_ended(tmp_path, monkeypatch, survival, told):
+    monkeypatch.chdir(tmp_path)
+    crash = Scenario([], Plan.of((At(150 * MS), Crash("b", 10 * MS, survival)), heal_at=SECOND))
+    with pytest.raises(AssertionError) as failure:
+        check_protocol(
+            cluster_of(tmp_path, a=READS, b=WRITES),
+            check=lambda run: "two" in run.probes["a"].output,
+            faults=["crashes", "power failures"],
+            scenarios=[crash],
+            runs=0,
+        )
+    assert told in " ".join(str(failure.value).split())
 
 
 @clients

@@ -135,6 +135,8 @@ def test_modules_are_private_and_the_tests_own_state_is_untouched(tmp_path):
         "time.time = int",
         "vars(time)['time'] = int",
         "time.__dict__.update(time=int)",
+        "import builtins; builtins.setattr(time, 'time', int)",
+        "import builtins; builtins.delattr(time, 'time')",
         "from unittest import mock; mock.patch('time.time', int).start()",
     ],
 )
@@ -147,12 +149,14 @@ def test_a_patch_of_a_simulated_function_reaches_no_other_member(tmp_path, patch
 
 
 def test_the_test_sees_its_own_functions_between_two_steps(tmp_path, monkeypatch):
+    simulated(cluster_of(tmp_path, a=""))
+    real_lock = type(threading.Lock())
     monkeypatch.setattr(time, "time", lambda: 5.0)
     simulation = Simulation(cluster_of(tmp_path, a="import time; print(time.time() > 5)"))
     seen = []
     simulation.watch_steps(lambda *step: seen.append((time.time(), type(threading.Lock()))))
     simulation.run(SECOND)
-    assert seen == [(5.0, type(threading.Lock()))]
+    assert seen == [(5.0, real_lock)]
     assert simulation.probes()["a"].output == ["True"]
 
 

@@ -208,7 +208,7 @@ class Split(Action, frozen=True):
 
 
 class SlowDisk(Action, frozen=True):
-    """Every sync, read and write takes ``factor`` times as long."""
+    """Every sync, read and write takes ``factor`` times as long. A program notices only the syncs."""
 
     node: str
     duration: int

@@ -34,7 +34,6 @@ class ModuleTable(ProcessState, Protocol):
     main: ModuleType
     own: dict[str, ModuleType]
     variables: set[str]
-    may_patch: bool
 
     def load(self, name: str) -> ModuleType: ...
     def await_import(self, name: str) -> None: ...

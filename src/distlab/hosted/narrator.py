@@ -7,6 +7,7 @@ from collections import Counter, defaultdict
 from collections.abc import Callable, Collection, Iterator, Mapping
 from typing import Any
 
+from distlab.core import MS
 from distlab.grade.narrator import DesignNarrator, ProtocolNarrator, bracketed, listed
 from distlab.hosted.decoding.pieces import Joiner
 from distlab.hosted.messages import (
@@ -21,7 +22,7 @@ from distlab.hosted.messages import (
     Window,
     payload,
 )
-from distlab.sim.packets import Close, Dial, Expiry, Packet, Reset, Segment
+from distlab.sim.packets import Close, Dial, Expiry, Hangup, Packet, Reset, Segment
 from distlab.trace import Event, Kind, Trace
 
 LONG_CAPTION = 50
@@ -37,6 +38,8 @@ def waiting_places(waits: list[str]) -> str:
 
 def is_plumbing(event: Event) -> bool:
     """Return whether a program cannot see this event, as with a handshake."""
+    if event.kind == Kind.DELIVER and isinstance(event.what, Hangup | Expiry):
+        return False  # this is how a program learns of a crash
     what = event.lost_message if event.kind == Kind.DROP else event.what
     return isinstance(what, SocketTick) or (isinstance(what, Packet) and what.is_plumbing)
 
@@ -142,12 +145,18 @@ class ProgramNarrator(DesignNarrator):
         return super().phrase(event)
 
     def why(self) -> str:
-        """Name a port that never accepted a connection. ZeroMQ itself keeps trying in silence."""
+        """Name a port that never accepted a connection, or a half-open connection. A program sees neither."""
         trace = self.run.trace
         accepted = {event.what.port for event in trace.sent(Accept)}
         for refusal in trace.delivered(Close):
             if not refusal.what.number and refusal.what.port not in accepted:
                 return f"{refusal.node} tried to connect to port {refusal.what.port}, where nothing was listening."
+        if self.verdict.is_absence or not self.verdict.events:
+            for node, crash in self._half_open().items():
+                return (
+                    f"{node} still has a connection from before {crash.node}'s power failure "
+                    f"at {crash.time // MS} ms, and has not been told."
+                )
         return ""
 
     def view(self, node: str, probe: Any) -> Mapping[str, str]:
@@ -159,6 +168,25 @@ class ProgramNarrator(DesignNarrator):
         for node, probe in self.run.probes.items():
             if isinstance(probe, ProgramState) and probe.waits:
                 yield f"{node} waits at {listed([*dict.fromkeys(probe.waits)])}."
+
+    def _half_open(self) -> dict[str, Event]:
+        """Return the latest crash of a peer that each program has not noticed. The run has ended."""
+        ends: dict[int, tuple[str, str]] = {}
+        unnoticed: dict[int, Event] = {}
+        for event in self.run.trace.of(Kind.SEND, Kind.DELIVER, Kind.CRASH, Kind.STOP):
+            match event.kind, event.what:
+                case Kind.DELIVER, Dial(end=end) | Accept(end=end):
+                    ends[end] = event.node, event.peer
+                case Kind.DELIVER, Close(end=end) | Reset(end=end):
+                    ends.pop(end, None)
+                case Kind.SEND, Close(end=end):  # it has closed, or its kernel has told the peer
+                    ends.pop(end, None)
+                    ends.pop(end ^ 1, None)
+                case Kind.CRASH | Kind.STOP, _:
+                    ends = {end: pair for end, pair in ends.items() if pair[0] != event.node}
+                    peers = {end: event for end, pair in ends.items() if pair[1] == event.node}
+                    unnoticed = peers | unnoticed
+        return {ends[end][0]: crash for end, crash in unnoticed.items() if end in ends}
 
 
 def _compared(caption: str, previous: str) -> str:

@@ -91,6 +91,7 @@ class Connections:
         listener = End(dial.end, receiver, dial.port, False, is_reached_by_name=to != sender)
         dialer = End(dial.end ^ 1, sender, dial.port, True)
         listener.other, dialer.other = dialer, listener
+        dialer.dial = dial
         self._ends |= {listener.number: listener, dialer.number: dialer}
         return receiver
 
@@ -112,8 +113,10 @@ class Connections:
         self, process: Receiver, link: Link, segment: Segment, blob: bytes, cause: int
     ) -> None:
         """Transmit a segment. A crash of its sender can no longer stop it."""
-        if (end := self._ends.get(segment.end ^ 1)) is not None:
-            end.sent = segment.number + 1
+        end = self._ends.get(segment.end ^ 1)
+        # A failed sync discards segments. The later ones can then never be delivered.
+        if end is not None and segment.number == end.sent:
+            end.sent += 1
             if segment.is_data:
                 end.last_data = segment.number
                 if end.other.is_forgotten:
@@ -199,9 +202,17 @@ class Connections:
         unread = self._unread.pop(node, ())
         is_behind = bool(process.inbox)
         for end in [end for end in self._ends.values() if end.owner == node]:
-            is_unknown = not (end.is_dialer or end.expected or is_behind)
-            if is_unknown and not self._is_earlier_model:
-                continue  # its Dial is still on the way
+            # Unless this process has accepted the connection for good, the dialer tries again.
+            is_forgotten = node in self._without_power and end.sent <= 1
+            if (
+                end.other.is_dialing
+                and (is_forgotten or not end.expected)
+                and not self._is_earlier_model
+            ):
+                if end.is_open and (end.expected or is_behind):
+                    end.expected = end.sent = 0
+                    self._sim.after(RETRANSMIT, self._dial_again, end.other)
+                continue
             if node in self._without_power:
                 end.is_forgotten = True
                 if end.other.is_open and end.other.is_unacknowledged:
@@ -215,6 +226,14 @@ class Connections:
                 hangup = Hangup(end.port, end.other.number, end.sent, end.expected, is_reset)
                 self._sim.after(0, partial(self._send, node, end.other.owner), hangup)
             end.is_open, end.is_over = False, True
+
+    def _dial_again(self, end: End) -> None:
+        if end.is_open and end.is_dialing and end.dial is not None:
+            self._send(end.owner, end.other.owner, end.dial)
+        elif not end.other.expected:  # the earlier acceptance has arrived after all
+            end.other.is_open, end.other.is_over, end.other.is_forgotten = False, True, True
+            if end.is_open and end.is_unacknowledged:
+                self._timers.retransmit(end)
 
     def _is_answered(self, end: End) -> bool:
         peer, link = end.other.owner, self._network.link

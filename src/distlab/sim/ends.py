@@ -11,7 +11,7 @@ from dataclasses import dataclass, field
 
 from distlab.core.values import SECOND, Address
 from distlab.faults.timeouts import RETRANSMIT
-from distlab.sim.packets import Patience, Segment
+from distlab.sim.packets import Dial, Patience, Segment
 from distlab.sim.timeline import Timeline
 
 CONNECT_TIMEOUT = 127 * SECOND
@@ -30,6 +30,7 @@ class End:
     is_dialer: bool
     other: End = field(init=False, repr=False)
     is_reached_by_name: bool = False
+    dial: Dial | None = None
 
     is_open: bool = True
     """Whether it still receives."""

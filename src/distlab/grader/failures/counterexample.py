@@ -71,7 +71,7 @@ class Counterexample(Struct, frozen=True):
     @property
     def id(self) -> str:
         """Return the counterexample's ID, a hash of six hexadecimal digits."""
-        scenario = _with_model(self.scenario, msgspec.UNSET)
+        scenario = with_model(self.scenario, msgspec.UNSET)
         key = msgspec.json.encode((self.lab, self.part, self.promise, scenario, self.solution))
         return f"{zlib.crc32(key):08x}"[:6]
 
@@ -130,11 +130,12 @@ def load(name: str) -> Counterexample:
             f"{path} has format {found.format}, and this release reads {FORMAT}; {advice}"
         )
     if found.release.startswith(_EARLIER_MODEL):
-        return replace(found, scenario=_with_model(found.scenario, True))
+        return replace(found, scenario=with_model(found.scenario, True))
     return found
 
 
-def _with_model(scenario: Scenario, is_earlier: bool | msgspec.UnsetType) -> Scenario:
+def with_model(scenario: Scenario, is_earlier: bool | msgspec.UnsetType) -> Scenario:
+    """Return the scenario for the earlier model of programs' connections and syncs, or with ``UNSET`` for today's."""
     return replace(scenario, noise=replace(scenario.noise, earlier_model=is_earlier))
 
 

@@ -11,6 +11,7 @@ from contextlib import closing, suppress
 from pathlib import Path
 from typing import Any, NamedTuple
 
+from msgspec import UNSET
 from msgspec.structs import replace
 
 from distlab.check import History
@@ -24,7 +25,7 @@ from distlab.grade.runs.perform import judge, operation_of, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.stability import quiet_from
 from distlab.grader.engine.grading import Grading
-from distlab.grader.failures.counterexample import Counterexample, known, load
+from distlab.grader.failures.counterexample import Counterexample, known, load, with_model
 from distlab.grader.failures.explain import Explainer, Found
 from distlab.grader.protocols import PROTOCOL
 from distlab.grader.protocols.attacks import WorkloadAttacks
@@ -257,16 +258,14 @@ class ProtocolTest:
         for name in known():
             with suppress(DistlabError):
                 saved = load(name)
-                if (saved.lab, saved.part) == (PROTOCOL, self.part.code) and len(
+                if (saved.lab, saved.part) != (PROTOCOL, self.part.code) or len(
                     found
-                ) < SAVED_RUNS:
-                    perform(self.part, self.solution, saved.scenario)
-                    # An earlier release let faults add up, and such a run would fail a correct test forever.
-                    if any(
-                        self._scenarios.faults.model.exceeded_together(
-                            saved.scenario, self._cluster
-                        )
-                    ):
-                        continue
-                    found.append(Schedule(f"saved as {name}", "", saved.scenario, is_exact=True))
+                ) >= SAVED_RUNS:
+                    continue
+                # A run that only an earlier release allowed would fail a correct test forever. Those releases had
+                # another model of crashes, and let faults add up.
+                scenario = with_model(saved.scenario, UNSET)
+                perform(self.part, self.solution, scenario)
+                if not any(self._scenarios.faults.model.exceeded_together(scenario, self._cluster)):
+                    found.append(Schedule(f"saved as {name}", "", scenario, is_exact=True))
         return found

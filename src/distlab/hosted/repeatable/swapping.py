@@ -87,7 +87,11 @@ class Dispatchers:
 
     def repair(self) -> None:
         """Undo what a library has changed for one process, as ``mock.patch`` does."""
-        if self._present() != self._with_dispatchers:
+        try:
+            is_intact = self._present() == self._with_dispatchers
+        except (KeyError, AttributeError):  # it has deleted one
+            is_intact = False
+        if not is_intact:
             _write(self.all)
 
     def remove(self) -> None:
