@@ -10,6 +10,7 @@ from distlab.faults import (
     Doing,
     Drop,
     FailSync,
+    Noise,
     Nth,
     Partition,
     Pause,
@@ -202,3 +203,23 @@ def test_a_slow_sync_blocks_only_its_thread_until_it_has_finished(tmp_path, flag
     beats = [at for what, at in heard if what == "beat"]
     assert beats == pytest.approx([0.05 * n for n in range(20)], abs=0.005)
     assert [at for what, at in heard if what == "saved"] == pytest.approx([0.81], abs=0.005)
+
+
+def test_a_run_that_only_the_earlier_model_allowed_does_not_fail_a_test_forever(
+    tmp_path, monkeypatch
+):
+    monkeypatch.chdir(tmp_path)
+    lost = Plan.of((Nth("a", "b", 1, "Dial"), Drop()), heal_at=SECOND)
+
+    def search(*scenarios):
+        check_protocol(
+            cluster_of(tmp_path, a=READS, b=WRITES),
+            check=lambda run: "connected" in run.probes["a"].output,
+            faults=["messages"],
+            scenarios=scenarios,
+            runs=0,
+        )
+
+    with pytest.raises(AssertionError, match="ConnectionRefusedError"):
+        search(Scenario([], lost, Noise(earlier_model=True)))
+    search()
