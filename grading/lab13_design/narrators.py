@@ -113,7 +113,10 @@ class AnyScript(ProgramNarrator, AnyDesign):
     def why(self) -> str:
         if any(event.peer == CLIENT for event in self.run.trace.sent(Datagram)):
             return ""
-        return super().why() or "No server has sent a datagram to the client." * bool(self.promise)
+        return (
+            super().why()
+            or "No server has sent a datagram to the client." * self.verdict.is_absence
+        )
 
     def proof(self) -> Iterator[Event]:
         returns = [event for event in self.evidence if event.kind == Kind.RETURN]

@@ -39,8 +39,9 @@ STUB = "raise NotImplementedError"
 
 
 def parts_with_steps():
-    labs = map(load_definition, lab_names())
-    return [lab.name_of(part) for lab in labs for part in lab.parts if part.steps]
+    """A free design has no reference to fill in step by step, so its steps have their own tests."""
+    parts = ((lab, part) for lab in map(load_definition, lab_names()) for part in lab.parts)
+    return [lab.name_of(part) for lab, part in parts if part.steps and not part.has_free_design]
 
 
 def lab_and_part(name):

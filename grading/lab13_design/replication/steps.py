@@ -74,21 +74,24 @@ STEPS = (
         "Another server takes over",
         "step-heartbeats",
         checks=[
-            schedule(
-                f"{gone} stops before the first request",
-                "The other two servers must serve one list.",
-                _stop(1000, gone),
-                append(2000, first, "a"),
-                get(3000, second),
-            )
-            for gone, first, second in ROTATIONS
+            *elections.ELECTING,
+            *(
+                schedule(
+                    f"{gone} stops before the first request",
+                    "The other two servers must serve one list.",
+                    _stop(1000, gone),
+                    append(2000, first, "a"),
+                    get(3000, second),
+                )
+                for gone, first, second in ROTATIONS
+            ),
         ],
     ),
     step(
         "Only a majority can choose a leader",
         "step-votes",
         checks=[
-            *elections.ELECTIONS,
+            *elections.ELECTING_SAFELY,
             *(
                 schedule(
                     f"{alone} starts alone",

@@ -58,7 +58,8 @@ def _untested(report: Report) -> list[Failure]:
 
 
 def _is_own_invariant(promise: PromiseResult) -> bool:
-    return promise.state is State.FAILED and promise.title == own_invariants.TITLE
+    titles = own_invariants.TITLE, own_invariants.TITLE_WITH_OURS
+    return promise.state is State.FAILED and promise.title in titles
 
 
 def show_results(

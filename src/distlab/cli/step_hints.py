@@ -11,7 +11,7 @@ from distlab.course.teaching.steps import Stub, hints_of_step, reached_by, stubs
 from distlab.grade.lab import Lab, Part
 from distlab.grader.processes.children import open_children
 from distlab.grader.processes.request import CheckSteps, StepsChecked
-from distlab.grader.reports.result import State, StepResult, first_open
+from distlab.grader.reports.result import State, StepResult, first_open, without_offer
 
 
 def open_step(lab: Lab, part: Part) -> StepResult | None:
@@ -19,6 +19,8 @@ def open_step(lab: Lab, part: Part) -> StepResult | None:
     if not part.steps or (has_passed(lab, part) and not (stored and stored.current_step)):
         return None
     steps = _current_steps(lab, part)
+    if stored and not stored.is_passed:
+        steps = without_offer(steps)
     # A student who works in another order needs help with the step that has failed.
     return next((step for step in steps if step.has_failed), first_open(steps))
 

@@ -5,9 +5,13 @@ from __future__ import annotations
 import re
 from collections.abc import Mapping
 from enum import Enum
+from functools import lru_cache
+from importlib.util import decode_source
+from pathlib import Path
+from symtable import symtable
 from typing import Any, NamedTuple
 
-from distlab.core.errors import BadValue
+from distlab.core.errors import BadValue, headline
 from distlab.grade.solution import Solution
 
 METHOD = "describe_raft"
@@ -39,13 +43,28 @@ def is_described(solution: Solution) -> bool:
 
 def state_of(node: Any) -> State | None:
     """Return None for a script that has not yet created what its description needs."""
-    if METHOD in dir(type(node)):
-        return _checked(getattr(node, METHOD)())
+    is_node = METHOD in dir(type(node))
+    describe = getattr(node, METHOD, None)
     try:
-        describe = node[METHOD]
-    except AttributeError:
-        describe = None
-    return _checked(describe()) if describe else None
+        described = describe() if describe else None
+    except Exception as error:
+        if not is_node and _is_early(error, describe):
+            return None
+        raise BadValue(f"{METHOD} raised {headline(error)}") from None
+    return _checked(described) if describe else None
+
+
+def _is_early(error: Exception, describe: Any) -> bool:
+    """Return whether a global variable has no value yet. A misspelled or local name never gets one."""
+    if isinstance(error, NameError):
+        return error.name in _globals_of(Path(describe.__code__.co_filename).read_bytes())
+    return isinstance(error, AttributeError) and error.obj is None
+
+
+@lru_cache(maxsize=1)
+def _globals_of(source: bytes) -> set[str]:
+    symbols = symtable(decode_source(source), "kv.py", "exec").get_symbols()
+    return {one.get_name() for one in symbols if one.is_assigned() or one.is_declared_global()}
 
 
 def _checked(described: object) -> State:

@@ -88,7 +88,7 @@ class Server(Bench):
     def votes(self, candidate: Server, requests: Effects) -> Effects:
         """Return the reply of a server that has no reason to refuse."""
         term, replies = candidate.state.term, self.receives(candidate, requests)
-        if self.state.term != term:
+        if self.state.term != term or candidate.state.role == "leader":  # it needs no votes yet
             raise _NotReached
         require(
             self.state.vote == candidate.address,
@@ -217,10 +217,11 @@ def remembers_votes(s1: Server, s2: Server, s3: Server) -> None:
         )
 
 
-ELECTIONS = (
+ELECTING = (wins_with_a_majority, votes_in_each_term)
+"""Without these, no server takes over. They explain that better than a missing reply does."""
+
+ELECTING_SAFELY = (
     tries_again,
-    wins_with_a_majority,
-    votes_in_each_term,
     votes_once,
     ignores_an_old_vote,
     follows_the_winner,

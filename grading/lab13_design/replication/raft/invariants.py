@@ -10,7 +10,7 @@ from typing import Any
 
 from distlab.check import Verdict, broken, kept
 from distlab.core.errors import BadValue
-from distlab.grade.runs.invariants import Running
+from distlab.grade.rules.own_invariants import Running
 from distlab.grade.solution import Solution
 from grading.lab13_design.replication.raft.description import State, is_described, state_of
 

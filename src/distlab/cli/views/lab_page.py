@@ -8,7 +8,7 @@ from rich.text import Text
 
 from distlab.cli.terminal.screen import clipped, joined, plural, seconds, styled, wrapped
 from distlab.cli.views.commands import command_lines
-from distlab.cli.views.step_list import StepList, is_optional
+from distlab.cli.views.step_list import StepList
 from distlab.course.pages.states import (
     BROKEN,
     WORDS,
@@ -93,7 +93,7 @@ class PartPage:
         title = cut(f"{self.lab.name_of(part)} {part.title}", across)
         line = joined((f"  {word:<{STATE}}", style), f"{title:<{across}} ", (numbers, "dim"))
         warnings = self._warnings(width) if is_done(part) else []
-        if is_done(part) and (step := part.current_step) and not is_optional(self.lab, part, step):
+        if is_done(part) and (step := part.current_step) and not step.is_optional:
             text = f"step {step.number} does not pass, which costs no points: {step.title}"
             warnings += _row("warning", "odd", text, width)
         return [line, *self._fault(width), *self._refused(width), *warnings]

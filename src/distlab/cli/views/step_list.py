@@ -53,7 +53,7 @@ class StepList:
                 f"The part has full points, but step {current.number} does not pass.",
                 "odd",
             )
-            if is_optional(self.lab, self.part, current):
+            if current.is_optional:
                 text, style = (
                     f"The part has full points. Step {current.number} is optional.",
                     "good",
@@ -84,10 +84,6 @@ class StepList:
                 commands.append(("why", f"make grade {which} DETAILS=1"))
             lines += command_lines(commands, width)
         return lines
-
-
-def is_optional(lab: LabResult, part: PartResult, step: StepResult) -> bool:
-    return load_definition(lab.name).part(part.code).steps[step.number - 1].is_optional
 
 
 def word_of(step: StepResult, is_open: bool) -> tuple[str, str]:

@@ -17,12 +17,13 @@ from msgspec.structs import replace
 from distlab.check import Verdict, broken, kept
 from distlab.core.errors import ScenarioError
 from distlab.grade.lab import Part, Promise, Run, Solution, Stage
-from distlab.grade.runs.invariants import Claim, Monitor, claims
+from distlab.grade.runs.invariants import Claim, Monitor, Running, claims
 from distlab.grade.scenario import Scenario
 
-__all__ = ["separately", "with_own_invariants"]
+__all__ = ["Running", "separately", "with_own_invariants"]
 
 TITLE = "Your own invariants, if you state any, must hold after every step."
+TITLE_WITH_OURS = "Your invariants, and any ready-made ones, must hold after every step."
 SECONDS = 1.0
 """The CPU time for the invariants in one run. Its later steps go unchecked, so that it stays within its own limit."""
 
@@ -43,14 +44,15 @@ class _AllHold:
 
 
 def with_own_invariants(
-    part: Part, code: str, role: str = "server", provided: Provided = lambda solution: ()
+    part: Part, code: str, role: str = "server", provided: Provided | None = None
 ) -> Part:
     """Return the part with a promise for the invariants over the nodes with this role.
 
     ``provided`` returns the part's own invariants for a program.
     """
     assert part.cluster is not None
-    promise = Promise(code, TITLE, 0, "invariants", judge=_AllHold(role, provided))
+    judge = _AllHold(role, provided or (lambda solution: ()))
+    promise = Promise(code, TITLE_WITH_OURS if provided else TITLE, 0, "invariants", judge=judge)
     return replace(part, promises=(*part.promises, promise))
 
 

@@ -75,6 +75,8 @@ class Performance(Struct, frozen=True, metaclass=WithOldFields):
     """What the noise did to datagrams, by the ID of their send events."""
     crashed_disk: Files | None = None
     """A node's files as they were just before the latest crash that named its ``Survivors``."""
+    cycle: tuple[int, ...] = ()
+    """The IDs of the first steps that a livelock repeats. A recording that has them ends there."""
 
     @property
     def operations(self) -> int:

@@ -10,6 +10,8 @@ often, and it returns to runs that reached a new one. The sequence of runs depen
 the time limit decides where the sequence ends.
 
 If the part has an adversary, its attacks get most of the simulated events, and they include one-way outages.
+Where grading has none, waiting in such an outage costs no points. That finding must not hide the bugs that do, so it
+is reported only if the search finds nothing else, and not at all if an optional step already shows it.
 """
 
 from __future__ import annotations
@@ -37,12 +39,13 @@ from distlab.grade.runs.perform import Performance, judge, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.engine.invariant_runs import InvariantRuns
+from distlab.grader.engine.step_checks import StepChecks
 from distlab.grader.failures.explain import Explainer, Found, as_break
 from distlab.grader.failures.second_opinion import SecondOpinion
 from distlab.grader.reports.result import Break, PartResult, Problem, PromiseResult, State
 from distlab.grader.reports.sources import Source, label
 from distlab.grader.stages.adversary import Adversary, aimed_at
-from distlab.grader.stages.adversary.recipes import recipe_of
+from distlab.grader.stages.adversary.recipes import KINDS, recipe_of
 from distlab.grader.stages.one_more_fault import POINTS, OneMoreFault, Point, with_added_faults
 from distlab.grader.stages.redelivery import allows_redelivery, redeliveries
 from distlab.sim import Simulation, stream
@@ -59,6 +62,8 @@ ATTACK_SHARE = 0.75
 
 INVARIANT_BATCH = 5
 """The number of runs that share a fork, in which the student's own invariants are checked."""
+
+ONE_WAY = "one-way outage"
 
 MAX_FINDINGS = 5
 """The search of a part ends after this many different findings."""
@@ -107,6 +112,8 @@ class DeepSearch:
         self._tried = Counter[tuple[object, ...]]()
         """For each context that a run has reached: how often a fault was added there."""
         self._found: dict[tuple[str, str], Found] = {}
+        self._ungraded: dict[tuple[str, str], Found] = {}
+        """The finding that costs no points, once there is one."""
         self._runs = 0
         self._adversary = Adversary(part, solution)
         self._attack_seed = stream(seed, "deep attacks", shard).getrandbits(32)
@@ -129,7 +136,8 @@ class DeepSearch:
             self._lab, self._part, self._solution, self._seed, "reference", self._report_progress
         )
         with closing(explainer):
-            findings = [(code, explainer.smaller(one)) for (code, _), one in self._found.items()]
+            found = self._found | self._ungraded
+            findings = [(code, explainer.smaller(one)) for (code, _), one in found.items()]
         return SearchResult(self._runs, spent, len(self._tried), tuple(findings))
 
     def find_first(
@@ -162,6 +170,8 @@ class DeepSearch:
                     accused = found.promise if is_doubtful else None
                     if accused and not reference.keeps(accused, found.scenario)[0]:
                         found = None
+        if found is None and self._ungraded and self._passes_optional_steps():
+            _, found = self._ungraded.popitem()
         if found is None:
             return PartResult(part.code, part.title, (), (), self._runs)
         explainer = Explainer(
@@ -195,7 +205,8 @@ class DeepSearch:
         target = aimed_at(self._part, self._solution).adversary
         assert target is not None
         self._attacks += 1
-        recipe = recipe_of({"one-way outage": 1, **target.mix}, self._attacks)
+        mix = target.mix if self._ungraded else {ONE_WAY: 1, **target.mix}
+        recipe = recipe_of(mix, self._attacks)
         trial = self._adversary.attack(self._attack_seed, self._attacks, recipe)
         self._runs += 1
         self._report_progress()
@@ -204,7 +215,16 @@ class DeepSearch:
                 self._invariants.offer(trial.label, trial.scenario, None)
         elif before_run(trial.scenario):
             performance = perform(self._part, self._solution, trial.scenario)
+            earlier = set(self._found)
             self._judge(trial.label, trial.scenario, performance)
+            if recipe in KINDS[ONE_WAY] and ONE_WAY not in target.mix:
+                for key in self._found.keys() - earlier:
+                    if (promise := self._found[key].promise) and promise.is_liveness:
+                        self._ungraded[key] = self._found.pop(key)
+
+    def _passes_optional_steps(self) -> bool:
+        checks = StepChecks(self._lab, self._part, self._solution)
+        return not any(checks.first_failure(step) for step in self._part.steps if step.is_optional)
 
     def _extend(self, before_run: Callable[[Scenario], bool]) -> None:
         candidate: _Candidate | None = self._choose()

@@ -97,11 +97,15 @@ class InvariantRuns:
 
     def _failure(self, graded: _GradedRun, watched: _WatchedRun) -> Found | None:
         shown = as_break(watched.verdict, graded.label)
-        if watched.digest is None:
-            return Found(shown)
         digest = graded.digest
         if digest is None and watched.verdict.is_broken:
-            digest = perform(self._part, self._solution, graded.scenario).digest
+            # An attack may end before its scenario does, so the program can still crash in the repetition.
+            plain = perform(self._part, self._solution, graded.scenario)
+            if plain.problem is not None:
+                return None
+            digest = plain.digest
+        if watched.digest is None:
+            return Found(shown)
         if digest not in (None, watched.digest):
             return Found(as_break(broken(_CHANGES), graded.label))
         return Found(shown, graded.scenario, self.promise) if watched.verdict.is_broken else None

@@ -34,6 +34,7 @@ from distlab.grader.reports.result import (
     PromiseResult,
     State,
     StepResult,
+    without_offer,
 )
 from distlab.grader.reports.sources import Source, label
 from distlab.grader.stages.stage import Subject, Trial
@@ -57,7 +58,7 @@ def with_step_results(result: PartResult, steps: Sequence[StepResult]) -> PartRe
     """A finished part keeps its steps only if one of them does not pass."""
     if result.promises and result.is_passed and all(step.state in ACCEPTED for step in steps):
         return result
-    return replace(result, steps=tuple(steps))
+    return replace(result, steps=tuple(steps) if result.is_passed else without_offer(steps))
 
 
 class StepChecks:
@@ -102,7 +103,7 @@ class StepChecks:
                 result = replace(result, unseen=failure[0].unseen)
             elif failure and step.is_optional and failure[0].state is State.FAILED:
                 motive = _explained(failure, explainer, defers).broken if is_current else None
-                result = replace(result, motive=motive or UNSET)
+                result = replace(result, motive=motive or UNSET, is_optional=True)
             elif failure and result.state not in SETTLED:
                 result = replace(result, costs_points=not failure[0].is_step)
                 if is_begun and (is_current or (new and not has_failed)):

@@ -44,6 +44,7 @@ from distlab.grader.failures.story import with_story
 from distlab.grader.reports.result import Break, Frame, Problem, State
 from distlab.grader.reports.sources import Source, label
 from distlab.hosted.decoding.paths import shown_performance
+from distlab.sim import Runaway
 
 EVENTS = 1_000_000
 """The largest event budget for minimizing one scenario. Most scenarios need far fewer events."""
@@ -189,7 +190,11 @@ class Explainer:
             other = performance.problem
             return other is not None and _signature(other) == wanted
 
-        smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
+        if problem.kind == Runaway.__name__ and self._counts_runs:
+            # Each attempt would take seconds, and the report ends where the livelock begins.
+            smallest, may_shrink = scenario, bool(scenario.calls or scenario.plan.faults)
+        else:
+            smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
         recording = record(self.part, self.solution, smallest, limit)
         problem = with_last_answer(
             located(recording.performance) or problem,

@@ -132,6 +132,8 @@ def shown_by(performance: Performance, verdict: Verdict) -> tuple[int, ...]:
 def troubled_by(performance: Performance) -> tuple[int, ...]:
     """Return the events for the diagram of a crash: the event that raised, or the cycle of a livelock."""
     problem = performance.problem
+    if performance.cycle:
+        return performance.cycle
     if problem is not None and problem.event:
         return (problem.event,)
     return tuple(event.id for event in _circle(performance))
@@ -152,10 +154,9 @@ def _circle(performance: Performance) -> list[Event]:
     problem, run = performance.problem, performance.run
     if run is None or problem is None or problem.state is not State.STUCK or problem.frames:
         return []
-    last = next(
-        (e for e in reversed(run.trace.events) if e.kind in (Kind.DELIVER, Kind.TIMER)), None
-    )
-    return run.trace.story(last.id)[-ROUNDS:] if last is not None else []
+    steps = (e.id for e in reversed(run.trace.events) if e.kind in (Kind.DELIVER, Kind.TIMER))
+    last = max(performance.cycle, default=0) or next(steps, 0)
+    return run.trace.story(last)[-ROUNDS:]
 
 
 def standing(performance: Performance, verdict: Verdict) -> tuple[str, ...]:

@@ -23,6 +23,7 @@ from distlab.grade.limits.cpu_limit import RUN_LIMIT
 from distlab.grade.runs.perform import ENOUGH_EVENTS, Performance, frame_at, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
+from distlab.grader.failures import livelock
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.failures.own_errors import described, note_error
 from distlab.grader.reports.result import State
@@ -30,7 +31,8 @@ from distlab.hosted.decoding.paths import shown_performance
 from distlab.hosted.members import programs_of
 from distlab.hosted.narrator import WAITS_AT, for_diagrams, waiting_places
 from distlab.hosted.node import Program
-from distlab.trace import EVERYTHING, Trace
+from distlab.sim import Runaway
+from distlab.trace import EVERYTHING, NOTICED, Event, Trace
 from distlab.trace.files import write
 from distlab.trace.state_text import fields_as_text
 from distlab.trace.story import Story
@@ -101,7 +103,12 @@ def record(
 
     ``limit`` applies to the program alone. If a run without recording ends within it, then so does the recorded run.
     """
-    plain = perform(part, solution, scenario, limit=limit)
+    kinds = NOTICED | part.record | livelock.CAUSES
+    plain = perform(part, solution, scenario, record=kinds, limit=limit)
+    if plain.run and plain.problem and plain.problem.kind == Runaway.__name__:
+        rounds = livelock.first_rounds(plain.run.trace)
+        if rounds:
+            return _up_to(rounds, plain, part, solution)
     ends = not _runs_out_of_time(plain)
     limit *= PATIENCE if ends else 1
     if not solution.is_sandboxed:
@@ -114,6 +121,23 @@ def record(
             return Recording(found, states)
         note_error(_STATES, "that took too long")
     return Recording(perform(part, solution, scenario, record=EVERYTHING, limit=limit))
+
+
+def _up_to(
+    rounds: Sequence[Event], plain: Performance, part: Part, solution: Solution
+) -> Recording:
+    """Record a livelock's run until its cycle has begun."""
+    assert plain.run is not None
+    assert plain.problem is not None
+    states: _States = {}
+    part = livelock.ending_after(part, rounds[-1])
+    watched = part if solution.is_sandboxed else _with_states(part, solution, states)
+    found = perform(
+        watched, solution, plain.run.scenario, record=EVERYTHING, limit=RUN_LIMIT * PATIENCE
+    )
+    cycle = livelock.described(rounds, has_classes=not programs_of(plain.run.cluster))
+    problem = replace(plain.problem, text=f"{plain.problem.text} {cycle}", node="", handling="")
+    return Recording(replace(found, problem=problem, cycle=tuple(e.id for e in rounds)), states)
 
 
 def _runs_out_of_time(performance: Performance) -> bool:

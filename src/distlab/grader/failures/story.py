@@ -21,6 +21,7 @@ from distlab.grade.runs.perform import judge
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.failure_location import last_news, troubled_by
+from distlab.grader.failures.livelock import ending_after
 from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.story_captions import Captions
@@ -92,7 +93,9 @@ def with_story(
     if performance.run is None:
         return recording
     if performance.problem is not None:
-        if performance.problem.state is State.STUCK:  # repeating a stuck run would be too slow
+        if performance.cycle:
+            part = ending_after(part, performance.run.trace.by_id()[performance.cycle[-1]])
+        elif performance.problem.state is State.STUCK:  # repeating a stuck run would be too slow
             return recording
         code, verdict = "", broken(performance.problem.text, *troubled_by(performance))
     elif promise is None or not (verdict := judge(promise, performance)).is_broken:

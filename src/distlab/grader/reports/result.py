@@ -234,6 +234,8 @@ class StepResult(Struct, frozen=True):
     """Why a step without a failure has not passed, as in :attr:`PromiseResult.unseen`."""
     motive: Break | UnsetType = UNSET
     """A failure of the student's current code, which the step will cure."""
+    is_optional: bool | UnsetType = UNSET
+    """Whether the step is one that no points need, and the student's code does not pass it."""
 
     @property
     def has_failed(self) -> bool:
@@ -242,6 +244,12 @@ class StepResult(Struct, frozen=True):
 
 def first_open(steps: Sequence[StepResult]) -> StepResult | None:
     return next((step for step in steps if step.state not in SETTLED), None)
+
+
+def without_offer(steps: Sequence[StepResult]) -> tuple[StepResult, ...]:
+    """Leave out an optional step that is next. While a promise is broken, it would hide that failure."""
+    current = first_open(steps)
+    return tuple(step for step in steps if not (step is current and step.is_optional))
 
 
 class SoFar(Struct, frozen=True):
