@@ -222,4 +222,4 @@ def test_a_run_that_only_the_earlier_model_allowed_does_not_fail_a_test_forever(
 
     with pytest.raises(AssertionError, match="ConnectionRefusedError"):
         search(Scenario([], lost, Noise(earlier_model=True)))
-    search()
+    search(Scenario([]))
