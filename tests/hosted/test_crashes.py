@@ -217,9 +217,11 @@ def test_a_run_that_only_the_earlier_model_allowed_does_not_fail_a_test_forever(
             check=lambda run: "connected" in run.probes["a"].output,
             faults=["messages"],
             scenarios=scenarios,
-            runs=0,
+            runs=1,
+            walks=False,
+            adversary=False,
         )
 
     with pytest.raises(AssertionError, match="ConnectionRefusedError"):
         search(Scenario([], lost, Noise(earlier_model=True)))
-    search(Scenario([]))
+    search()
