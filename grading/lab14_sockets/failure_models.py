@@ -9,6 +9,7 @@ from distlab.grade.failure_model import (
     delays,
     losses,
     pauses,
+    permanent_crashes,
     stalls,
 )
 
@@ -34,3 +35,11 @@ JOBS = _model(
 )
 SCORES = _model("mirror", *_unreliable("mirror", "board"), crashes("mirror"), pauses("mirror"))
 BIDS = _model("auction", *_unreliable("auction", "notary*"), crashes("notary*"), pauses("notary*"))
+MAPREDUCE = _model(
+    "coordinator worker*",
+    losses("coordinator", "worker*"),
+    delays("coordinator store", "worker*"),
+    crashes("worker*"),
+    permanent_crashes("worker1 worker2"),
+    pauses("worker*"),
+)

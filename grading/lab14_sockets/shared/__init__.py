@@ -1,1 +1,1 @@
-"""What all four parts use: the client, the reading of messages, random faults and live runs."""
+"""What the parts share: the client, the reading of messages, random faults and live runs."""

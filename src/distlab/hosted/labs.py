@@ -2,7 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Mapping
 from importlib.util import find_spec
+from pathlib import Path
+
+from msgspec.structs import replace
 
 from distlab.core.cluster import Member
 from distlab.core.errors import BadValue
@@ -23,11 +27,17 @@ from distlab.sim.packets import Segment as Segment
 
 
 def script(
-    solution: Solution, name: str, *arguments: object, role: str = "", directory: str = ""
+    solution: Solution,
+    name: str,
+    *arguments: object,
+    role: str = "",
+    directory: str = "",
+    modules: Mapping[str, Path] | None = None,
 ) -> Member:
     """Return a member that runs the solution's file ``name.py`` with these command-line arguments.
 
     ``directory`` names a directory of its own, which exists in its working directory and is empty at first.
+    ``modules`` has the files that it gets for these imports, whatever the student has saved under their names.
     """
     if find_spec("greenlet") is None:
         raise BadValue(
@@ -45,4 +55,16 @@ def script(
     config = ProgramConfig(
         str(file), texts, path=str(file.parent), source=source, directory=directory
     )
-    return Member(solution.node_beside(Program), config, role=role or name)
+    return Member(solution.node_beside(Program), _with(modules, config), role=role or name)
+
+
+def provided(member: Member, modules: Mapping[str, Path] | None = None) -> Member:
+    """Return one of the lab's own programs, whose variables and lines reports omit. See also :func:`script`."""
+    assert isinstance(member.config, ProgramConfig)
+    return replace(member, config=replace(_with(modules, member.config), is_provided=True))
+
+
+def _with(modules: Mapping[str, Path] | None, config: ProgramConfig) -> ProgramConfig:
+    """The sources travel with the configuration, because a sandbox may be unable to read them."""
+    files = (modules or {}).items()
+    return replace(config, provided={name: (str(file), file.read_bytes()) for name, file in files})

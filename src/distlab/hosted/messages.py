@@ -29,6 +29,10 @@ class ProgramConfig(Hosted, frozen=True):
     """Replaces the file's contents, as for a known bug."""
     directory: str = ""
     """The name of a directory in the working directory that is empty at first, whatever the real one holds."""
+    provided: dict[str, tuple[str, bytes]] = field(default_factory=dict)
+    """The file and the source of each module that is the grader's, whatever lies next to the script."""
+    is_provided: bool = False
+    """Whether the whole program is the grader's. Reports omit the variables and lines of such code."""
 
     @property
     def package(self) -> str:

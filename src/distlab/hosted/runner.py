@@ -49,15 +49,15 @@ class Runner:
         threading.Thread(target=self._listen, daemon=True).start()
         self._report("started")
         try:
+            for name, (file, source) in config.provided.items():
+                _execute(sys.modules.setdefault(name, ModuleType(name)), file, source)
             if config.function:
                 self._calls.scope = vars(importlib.import_module(config.module))
             else:
                 module = sys.modules[config.module] = ModuleType(config.module)
-                module.__file__ = config.file
                 module.__package__ = config.package
                 self._calls.scope = vars(module)
-                source = config.source or Path(config.file).read_bytes()
-                exec(compile(source, config.file, "exec", dont_inherit=True), vars(module))
+                _execute(module, config.file, config.source or Path(config.file).read_bytes())
             self._calls.run(config, self._called.acquire)
         except Exception as error:
             self._fail(error)
@@ -107,6 +107,11 @@ class Runner:
         own = [frame for frame in frames if frame.filename.startswith(self._config.path)]
         place = "".join(f" at {Path(frame.filename).name}:{frame.lineno}" for frame in own[-1:])
         self._report("raised", headline(error) + place)
+
+
+def _execute(module: ModuleType, file: str, source: bytes) -> None:
+    module.__file__ = file
+    exec(compile(source, file, "exec", dont_inherit=True), vars(module))
 
 
 if __name__ == "__main__":

@@ -8,7 +8,7 @@ from msgspec import Struct
 
 from distlab.grade.project.layout import NoSuchThing, is_displaced, lab_of
 
-ADDED_LATER = {"13C": "lab13_design", "13D": "lab13_design"}
+ADDED_LATER = {"13C": "lab13_design", "13D": "lab13_design", "14E": "lab14_sockets"}
 """Parts that were added to a released lab. Its number does not select them, so existing courses keep their totals."""
 
 
