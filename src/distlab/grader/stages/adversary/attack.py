@@ -234,8 +234,8 @@ class Attack(Observer):
         self.traps = 0
         # A replay ends a stall when the plan heals. Here, the thread was held before that time was known.
         self.withdraw_stalls()
-        if (end := self._simulation.injector.in_programs.stalled_until) > self.now:
-            self.sleep(end - self.now)
+        if self.stalled_until > self.now:
+            self.sleep(self.stalled_until - self.now)
         self._heal_at = self._free_moment()
         self._simulation.inject(Plan(heal_at=self._heal_at))
         self.sleep(1)

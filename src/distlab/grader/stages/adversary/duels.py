@@ -8,13 +8,12 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 
-from distlab.core.values import MS, Address
+from distlab.core.values import Address
 from distlab.faults import Cut
 from distlab.grader.stages.adversary.attack import ROUND_TRIP, UNTIL_ENDED, Attack
 from distlab.grader.stages.adversary.control import Control
-from distlab.grader.stages.adversary.election import Election
 from distlab.grader.stages.adversary.kinds import PLUMBING
-from distlab.grader.stages.adversary.tactics import some_gaps, stall, update
+from distlab.grader.stages.adversary.tactics import update
 
 
 def make_impatient(
@@ -53,55 +52,21 @@ def serve(control: Control, group: Sequence[Address]) -> None:
 
 
 def duel(attack: Attack) -> None:
-    """Let two rivals ask one shared voter, which restarts between them, or has stalled threads."""
+    """Let two rivals ask one shared voter, which restarts between them."""
     control, (*others, shared) = take_control(attack)
     sides = [[*half, shared] for half in (others[::2], others[1::2])]
     make_impatient(control, others[:2])
     handling = attack.profile.handling
-    if attack.random.random() < 0.6:
-        stall(attack, shared, some_gaps(attack, 0.3), handling // 2, handling)
-        control.connect(*sides)
-        attack.sleep(3 * ROUND_TRIP + handling)
-    else:
-        for side in sides:
-            control.connect(side)
-            _await_votes(attack, [shared])
-            with attack.during(Cut(side[0], shared, UNTIL_ENDED)):
-                attack.sleep(handling)
-                control.connect(side[:-1])
-            control.restart(shared)
+    for side in sides:
+        control.connect(side)
+        _await_votes(attack, [shared])
+        with attack.during(Cut(side[0], shared, UNTIL_ENDED)):
             attack.sleep(handling)
+            control.connect(side[:-1])
+        control.restart(shared)
+        attack.sleep(handling)
     for side in sides:
         serve(control, side)
-    attack.heals = attack.random.random() < 0.2
-
-
-def late_votes(attack: Attack) -> None:
-    """Keep a candidate's votes from it until another server leads, and it has begun its next attempt."""
-    control, (candidate, *others) = take_control(attack)
-    make_impatient(control, [candidate])
-    first = len(attack.sent)
-    # A call that times out early never sees a late reply, but its thread may stall just after a timely one.
-    duration = attack.timeouts(1.2, 1.6) if attack.random.random() < 0.4 else 0
-    end = attack.now + duration
-    for gap in some_gaps(attack, 0.3) if duration else ():
-        stall(attack, candidate, [gap] * len(others), duration, duration)
-    control.connect(attack.servers)
-    _await_votes(attack, others)
-    attack.sleep(5 * MS if duration else 0)
-    control.connect(others)
-    control.pause([candidate])
-    if (leader := Election(control, others, {}).run()) is None:
-        return
-    attack.wait_for_reply(2 * ROUND_TRIP)
-    attack.sleep(max(0, end - attack.now - ROUND_TRIP))
-    seen = len(attack.sent)
-    control.resume([candidate])
-    if all(sent.source != candidate for sent in attack.sent[seen:]):
-        attack.wait_for_send(attack.profile.timeout, [candidate], is_rare=False)
-    control.carry(first, control.others(candidate, leader), [candidate])
-    attack.sleep(2 * ROUND_TRIP)
-    serve(control, [candidate, *control.others(candidate, leader)])
     attack.heals = attack.random.random() < 0.2
 
 
@@ -138,29 +103,4 @@ def comeback(attack: Attack) -> None:
     attack.wait(attack.timeouts(0.4, 0.5), or_reply=True)
     _crown(control, [second, *voters])
     serve(control, [second, *voters])
-    attack.heals = attack.random.random() < 0.2
-
-
-def give_head_start(control: Control, candidate: Address, rival: Address) -> None:
-    """Leave both impatient, and the rival one attempt ahead, because its first one has reached no server."""
-    make_impatient(control, [candidate, rival])
-    control.connect([rival])
-    control.attack.sleep(control.attack.profile.handling)
-    make_impatient(control, [candidate, rival])
-
-
-def overtake(attack: Attack) -> None:
-    """Let a candidate's votes arrive just after it has heard of a rival's later term. No call has time to expire."""
-    control, (candidate, rival, *voters) = take_control(attack)
-    handling = attack.profile.handling
-    give_head_start(control, candidate, rival)
-    first = len(attack.sent)
-    control.connect([candidate, *voters])
-    _await_votes(attack, voters)
-    control.connect([rival, *voters], [rival, candidate])
-    attack.sleep(2 * ROUND_TRIP + handling)
-    serve(control, [rival, *voters])
-    control.carry(first, voters, [candidate])
-    attack.sleep(handling)
-    serve(control, [candidate, *voters])
     attack.heals = attack.random.random() < 0.2

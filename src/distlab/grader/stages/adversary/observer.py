@@ -2,8 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
-from typing import NamedTuple
+from collections.abc import Callable, Mapping, Sequence
+from typing import Literal, NamedTuple
 
 from msgspec import Struct
 
@@ -18,6 +18,9 @@ from distlab.trace import Kind
 
 RECENT = 30
 """The number of messages between servers that decide which server is the busiest."""
+
+Role = Literal["leader", "follower", "candidate", "voter"]
+"""What a server seems to be, from the messages that it sends."""
 
 
 class Profile(Struct, frozen=True):
@@ -38,10 +41,10 @@ class Profile(Struct, frozen=True):
     has_programs: bool = False
     gaps: tuple[Stall, ...] = ()
     """The places at which a program's threads use shared state without a lock, or are between two locks."""
-    gaps_of_leader: tuple[Stall, ...] = ()
-    gaps_of_followers: tuple[Stall, ...] = ()
-    gaps_of_elections: tuple[Stall, ...] = ()
-    """The gaps that threads reach only after the leader has crashed. The two above are those of a stable cluster."""
+    gaps_by_role: Mapping[Role, tuple[Stall, ...]] = {}
+    """The gaps that a server passes in each role."""
+    idle_gaps: tuple[Stall, ...] = ()
+    """The gaps that every server passes without any message, such as those of the thread that begins elections."""
     writes: tuple[Split, ...] = ()
     """The lines at which a program writes to a TCP socket."""
 
@@ -100,6 +103,11 @@ class Observer:
     @property
     def now(self) -> int:
         return self._simulation.time
+
+    @property
+    def stalled_until(self) -> int:
+        """The end of the last stall that has struck."""
+        return self._simulation.injector.in_programs.stalled_until
 
     def busiest(self) -> Address:
         """Return the server that sent most of the recent messages. In a protocol with a leader, that is the leader."""

@@ -9,13 +9,13 @@ from typing import TypeVar
 from msgspec.structs import replace
 
 from distlab.core.values import MS, SECOND, Address
-from distlab.faults import Crash, Fault, Split, Stall
+from distlab.faults import At, Crash, Fault, Split, Stall
 from distlab.grade.lab import Part
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.stages.adversary.attack import Attack
+from distlab.grader.stages.adversary.attack import ROUND_TRIP, Attack
 from distlab.grader.stages.adversary.kinds import PLUMBING
-from distlab.grader.stages.adversary.observer import Profile
+from distlab.grader.stages.adversary.observer import Profile, Role
 
 SHORTEST, LONGEST = 50 * MS, 2 * SECOND
 """The bounds of the measured timeout."""
@@ -52,17 +52,36 @@ def _places(kind: type[Place], visits: Iterable[Fault]) -> tuple[Place, ...]:
 
 
 def _with_gaps_by_role(
-    profile: Profile, leader: Address, stable: Sequence[Fault], later: Sequence[Fault]
+    profile: Profile, attack: Attack, visits: Sequence[Fault], leader: Address, stable: range
 ) -> Profile:
-    of_leader = [v for v in stable if isinstance(v.do, Stall) and v.do.node == leader]
-    of_followers = [v for v in stable if isinstance(v.do, Stall) and v.do.node != leader]
-    usual = _places(Stall, stable)
-    return replace(
-        profile,
-        gaps_of_leader=_places(Stall, of_leader),
-        gaps_of_followers=_places(Stall, of_followers),
-        gaps_of_elections=tuple(gap for gap in _places(Stall, later) if gap not in usual),
-    )
+    """The leader has led during the ``stable`` times, and has crashed at their end."""
+
+    def gaps(servers: Iterable[Address], times: range) -> tuple[Stall, ...]:
+        nodes = set(servers)
+        stalls = (v for v in visits if isinstance(v.do, Stall) and v.do.node in nodes)
+        return _places(Stall, (v for v in stalls if isinstance(v.when, At) and v.when.time in times))
+
+    sent = [s for s in attack.sent if s.name != PLUMBING]
+    if not visits or not sent:
+        return profile
+    won = next((s for s in sent if s.time > stable.stop and s.name in profile.of_leader), sent[-1])
+    election, servers = range(stable.stop + ROUND_TRIP, won.time), set(attack.servers)
+    found: dict[Role, tuple[Stall, ...]] = {
+        "leader": gaps([leader], stable),
+        "follower": gaps(servers - {leader}, stable),
+        "candidate": gaps([won.source], election),
+        "voter": gaps(servers - {won.source}, election),
+    }
+    # Before the first message, only timers and the client wake a thread. A client matters only to a leader.
+    everywhere = [gaps([server], range(stable.stop)) for server in attack.servers]
+    early = [g for g in gaps(servers, range(sent[0].time)) if all(g in e for e in everywhere)]
+    for role in ("follower", "candidate", "voter"):
+        found[role] = tuple(gap for gap in found[role] if gap not in early) or found[role]
+    idle: list[Stall] = []
+    for server in attack.servers:
+        asked = (request.time for request in attack.requests if request.to == server)
+        idle += gaps([server], range(min(sent[0].time, next(asked, attack.now))))
+    return replace(profile, gaps_by_role=found, idle_gaps=tuple(g for g in early if g in idle))
 
 
 def measure(attack: Attack, visits: Sequence[Fault] = ()) -> Profile:
@@ -70,7 +89,7 @@ def measure(attack: Attack, visits: Sequence[Fault] = ()) -> Profile:
     attack.call(attack.servers[0])
     attack.wait_for_reply(2 * LONGEST)
     attack.sleep(300 * MS)
-    first, first_visit = len(attack.sent), len(visits)
+    first, began_at = len(attack.sent), attack.now
     for server in attack.servers:
         attack.call(server)
         attack.wait_for_reply(LONGEST)
@@ -80,7 +99,6 @@ def measure(attack: Attack, visits: Sequence[Fault] = ()) -> Profile:
     of_leader = common - {sent.name for sent in steady if sent.source != busiest}
     stores_values = all(len(attack.lacking(v)) < attack.majority for v in attack.acknowledged[-1:])
     replies = frozenset(attack.reply_classes)
-    stable = visits[first_visit:]
     attack.inject(Crash(busiest))
     attack.call(busiest if attack.clients() else next(s for s in attack.servers if s != busiest))
     attack.wait_for_reply(2 * LONGEST)
@@ -90,4 +108,4 @@ def measure(attack: Attack, visits: Sequence[Fault] = ()) -> Profile:
     )
     timeout = min(max(SHORTEST, (next(rare, attack.now) - crashed_at) * 5 // 4), LONGEST)
     profile = Profile(timeout, common, of_leader, replies, stores_values)
-    return _with_gaps_by_role(profile, busiest, stable, visits[first_visit + len(stable) :])
+    return _with_gaps_by_role(profile, attack, visits, busiest, range(began_at, crashed_at))

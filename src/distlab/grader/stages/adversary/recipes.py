@@ -2,28 +2,26 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from random import Random
+from typing import Any
 
 from distlab.core.values import MS
 from distlab.faults import Noise
 from distlab.grader.stages.adversary.attack import Attack
-from distlab.grader.stages.adversary.duels import comeback, duel, late_votes, overtake
+from distlab.grader.stages.adversary.duels import comeback, duel
 from distlab.grader.stages.adversary.lockstep import lockstep
 from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
 from distlab.grader.stages.adversary.reigns import reigns
 from distlab.grader.stages.adversary.shuffle import shuffle
-from distlab.grader.stages.adversary.sleepers import (
-    sleeping_candidate,
-    sleeping_follower,
-    sleeping_leader,
-)
+from distlab.grader.stages.adversary.sleepers import returning_sleeper, sleeper
 from distlab.grader.stages.adversary.takeover import takeover
-from distlab.grader.stages.adversary.threads import crowd, oversleep, tear
+from distlab.grader.stages.adversary.threads import crowd, tear
 
 Recipe = Callable[[Attack], None]
+Shape = dict[str, Any]
 
 KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "reigns": (reigns,),
@@ -38,12 +36,9 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "crowd": (crowd,),
     "comeback": (comeback,),
     "duel": (duel,),
-    "late votes": (late_votes, overtake),
-    "oversleep": (oversleep,),
     "tear": (tear,),
-    "sleeping leader": (sleeping_leader,),
-    "sleeping follower": (sleeping_follower,),
-    "sleeping candidate": (sleeping_candidate,),
+    "sleeper": (sleeper,),
+    "returning sleeper": (returning_sleeper,),
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 
@@ -65,6 +60,12 @@ def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
 def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
     kind, turn = turn_of(mix, number)
     return KINDS[kind][turn % len(KINDS[kind])]
+
+
+def draw_shape(random: Random, recipe: Recipe, shapes: Sequence[Shape]) -> Shape:
+    if choose := {sleeper: min, returning_sleeper: max}.get(recipe):
+        return choose(shapes, key=lambda shape: sum(shape.values()))
+    return random.choice(shapes)
 
 
 def draw_noise(random: Random, recipe: Recipe) -> Noise:

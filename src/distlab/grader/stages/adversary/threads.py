@@ -10,10 +10,7 @@ from msgspec.structs import replace
 
 from distlab.core.values import MS
 from distlab.faults import Crash, Survival
-from distlab.grader.stages.adversary.attack import ROUND_TRIP, Attack
-from distlab.grader.stages.adversary.control import Control
-from distlab.grader.stages.adversary.duels import make_impatient
-from distlab.grader.stages.adversary.election import Election
+from distlab.grader.stages.adversary.attack import Attack
 from distlab.grader.stages.adversary.tactics import burst, servers_except, some_gaps, stall, update
 
 
@@ -33,35 +30,6 @@ def crowd(attack: Attack) -> None:
     if random.random() < 0.6:
         for server in attack.servers:
             attack.restart(server)
-
-
-def oversleep(attack: Attack) -> None:
-    """Let a few of the leader's threads sleep until it has been replaced. It then often gets to lead again."""
-    random = attack.random
-    update(attack)
-    attack.sleep(attack.timeouts(0.1, 0.3))
-    control, leader = Control(attack), attack.busiest()
-    others, duration = control.others(leader), attack.timeouts(1.6, 2.2)
-    end = attack.now + duration
-    stall(attack, leader, some_gaps(attack, 0.25), duration, duration)
-    control.ask([leader])
-    attack.sleep(random.choice([0, ROUND_TRIP]))
-    control.connect(others)
-    if (successor := Election(control, others, {}).run()) is None:
-        return
-    control.connect(attack.servers)
-    attack.sleep(max(0, end - attack.now) + ROUND_TRIP)
-    # What the threads do on waking must meet an update that their server never hears of.
-    control.connect(others)
-    control.pause([leader])
-    control.ask([successor])
-    attack.wait_for_reply(attack.timeouts(0.3, 0.4))
-    quorum = [leader, *control.others(leader, successor)][: attack.majority]
-    make_impatient(control, [leader])
-    control.connect(quorum)
-    Election(control, quorum, {}).run()
-    attack.wait_for_reply(attack.profile.timeout)
-    attack.heals = random.random() < 0.2
 
 
 def tear(attack: Attack) -> None:
