@@ -3,8 +3,23 @@
 import pytest
 
 from distlab.core import MS, SECOND
-from distlab.faults import At, Crash, Delay, Doing, Drop, Nth, Partition, SlowDisk, Survival
+from distlab.faults import (
+    At,
+    Crash,
+    Delay,
+    Doing,
+    Drop,
+    FailSync,
+    Noise,
+    Nth,
+    Partition,
+    Pause,
+    Plan,
+    SlowDisk,
+    Survival,
+)
 from distlab.hosted.labs import introduced
+from distlab.testing import Scenario, check_protocol
 from tests.hosted.running import cluster_of, output_of
 
 HEAD = "import asyncio, contextlib, os, socket, threading, time\n"
@@ -86,6 +101,53 @@ def test_a_loss_breaks_only_an_open_connection(tmp_path, client, faults, seen):
 
 
 @clients
+@pytest.mark.parametrize(
+    "faults",
+    [
+        [(Doing("b", "send", "Accept"), Crash("b", 10 * MS, Survival.NOTHING))],
+        [(At(90 * MS), Pause("b", SECOND)), (At(150 * MS), Crash("b", 10 * MS, Survival.NOTHING))],
+        [(At(90 * MS), Crash("b", 500 * MS, Survival.NOTHING))],
+    ],
+)
+def test_connect_outlasts_a_power_failure(tmp_path, client, faults):
+    cluster = cluster_of(tmp_path, a=client, b=WRITES)
+    assert output_of(cluster, *faults) == ["connected", "one", "two", "end"]
+
+
+def test_a_failed_sync_ends_a_connection_although_it_discards_data(tmp_path):
+    server = HEAD + (
+        "it = socket.create_server(('', 7000)).accept()[0]\n"
+        "file = open(os.open('f', os.O_CREAT | os.O_WRONLY | os.O_SYNC), 'wb'); time.sleep(0.1)\n"
+        "file.write(b'x'); file.flush(); it.send(b'one'); time.sleep(0.001); it.send(b'two'); time.sleep(9)"
+    )
+    cluster = cluster_of(tmp_path, a=READS, b=server)
+    for at in range(202, 206):
+        faults = (At(MS), FailSync("b")), (At(at * MS), Pause("b", 50 * MS))
+        assert output_of(cluster, *faults) == ["connected", "end"]
+
+
+@pytest.mark.parametrize(
+    ("survival", "told"),
+    [
+        (Survival.ALL, "a receives the end of a connection to port 7000 from b"),
+        (Survival.NOTHING, "a still has a connection from before b's power failure"),
+    ],
+)
+def test_a_report_tells_how_a_connection_ended(tmp_path, monkeypatch, survival, told):
+    monkeypatch.chdir(tmp_path)
+    crash = Scenario([], Plan.of((At(150 * MS), Crash("b", 10 * MS, survival)), heal_at=SECOND))
+    with pytest.raises(AssertionError) as failure:
+        check_protocol(
+            cluster_of(tmp_path, a=READS, b=WRITES),
+            check=lambda run: "two" in run.probes["a"].output,
+            faults=["crashes", "power failures"],
+            scenarios=[crash],
+            runs=0,
+        )
+    assert told in " ".join(str(failure.value).split())
+
+
+@clients
 def test_connect_gives_up_on_a_silent_host_after_two_minutes(tmp_path, client):
     cluster = cluster_of(tmp_path, a=client, b=WRITES)
     cut = At(0), Partition((("a",), ("b",)), 999 * SECOND)
@@ -141,3 +203,23 @@ def test_a_slow_sync_blocks_only_its_thread_until_it_has_finished(tmp_path, flag
     beats = [at for what, at in heard if what == "beat"]
     assert beats == pytest.approx([0.05 * n for n in range(20)], abs=0.005)
     assert [at for what, at in heard if what == "saved"] == pytest.approx([0.81], abs=0.005)
+
+
+def test_a_run_that_only_the_earlier_model_allowed_does_not_fail_a_test_forever(
+    tmp_path, monkeypatch
+):
+    monkeypatch.chdir(tmp_path)
+    lost = Plan.of((Nth("a", "b", 1, "Dial"), Drop()), heal_at=SECOND)
+
+    def search(*scenarios):
+        check_protocol(
+            cluster_of(tmp_path, a=READS, b=WRITES),
+            check=lambda run: "connected" in run.probes["a"].output,
+            faults=["messages"],
+            scenarios=scenarios,
+            runs=0,
+        )
+
+    with pytest.raises(AssertionError, match="ConnectionRefusedError"):
+        search(Scenario([], lost, Noise(earlier_model=True)))
+    search()
