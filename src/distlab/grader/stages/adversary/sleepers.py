@@ -87,7 +87,6 @@ def _play_in_turn(attack: Attack, plots: Sequence[Plot]) -> None:
         return
     rounds, place = divmod(attack.turn, len(ranked))
     _, plot, gap = sorted(ranked, key=lambda each: each[0])[place]
-    print(attack.turn,plot,gap.line) if __import__("os").environ.get("D") else 0
     # The first visit may be the wrong one: a design may ask for votes twice, and a tail follows its first entry.
     is_second = attack.random.random() < (0.8 if plot.returns else 0.3 if rounds else 0)
     with suppress(_Over):
