@@ -37,7 +37,7 @@ TARGET = Target(
         "comeback": 14,
         "duel": 14,
         "sleeper": 52,
-        "returning sleeper": 5,
+        "returning sleeper": 6,
         "lockstep": 3,
         "patient lockstep": 6,
         "takeover": 9,

@@ -63,6 +63,40 @@ _bug(
     ),
 )
 _bug(
+    "acknowledges-before-the-sync",
+    "A follower syncs new entries after it has released the lock, so another thread can acknowledge them before.",
+    ("record: Json) -> None:", "record: Json, sync: bool) -> None:"),
+    (
+        "        os.fsync(self.file.fileno())\n",
+        "        if sync:\n            os.fsync(self.file)\n",
+    ),
+    ("def save(self, start: int)", "def save(self, start: int, sync: bool = True)"),
+    ('{"entries": self.log[start:]})', '{"entries": self.log[start:]}, sync)'),
+    ("self.save(start)\n", 'self.save(start, sync=False)\n            request["is_new"] = True\n'),
+    (
+        "                send(stream, reply)\n",
+        '                if "is_new" in request:\n'
+        "                    os.fsync(self.journal.file)\n"
+        "                send(stream, reply)\n",
+    ),
+)
+_bug(
+    "counts-replies-of-an-earlier-term",
+    "After a call, a leader checks its role but not its term, so a reply about entries that it has lost counts.",
+    (
+        '                    if not self.is_still("leader", term):\n',
+        '                    if self.role != "leader":\n',
+    ),
+)
+_bug(
+    "enters-a-term-in-two-steps",
+    "A server compares terms and adopts the later one in two critical sections, so it can erase a vote.",
+    (
+        "        if term > self.term:\n",
+        "        if term > self.term:\n            self.lock.release()\n            self.lock.acquire()\n",
+    ),
+)
+_bug(
     "always-truncates",
     "A follower cuts its log at the end of each request, even of one that its successor has overtaken.",
     ("if self.log[start:end] != entries:", "if self.log[start:] != entries:"),

@@ -12,6 +12,7 @@ from distlab.core.values import Address
 from distlab.faults import Cut
 from distlab.grader.stages.adversary.attack import ROUND_TRIP, UNTIL_ENDED, Attack
 from distlab.grader.stages.adversary.control import Control
+from distlab.grader.stages.adversary.election import Election
 from distlab.grader.stages.adversary.kinds import PLUMBING
 from distlab.grader.stages.adversary.tactics import update
 
@@ -67,6 +68,48 @@ def duel(attack: Attack) -> None:
         attack.sleep(handling)
     for side in sides:
         serve(control, side)
+    attack.heals = attack.random.random() < 0.2
+
+
+def late_votes(attack: Attack) -> None:
+    """Keep a candidate's votes from it until another server leads, and it has begun its next attempt."""
+    control, (candidate, *others) = take_control(attack)
+    make_impatient(control, [candidate])
+    first = len(attack.sent)
+    control.connect(attack.servers)
+    _await_votes(attack, others)
+    control.connect(others)
+    control.pause([candidate])
+    if (leader := Election(control, others, {}).run()) is None:
+        return
+    attack.wait_for_reply(2 * ROUND_TRIP)
+    seen = len(attack.sent)
+    control.resume([candidate])
+    if all(sent.source != candidate for sent in attack.sent[seen:]):
+        attack.wait_for_send(attack.profile.timeout, [candidate], is_rare=False)
+    control.carry(first, control.others(candidate, leader), [candidate])
+    attack.sleep(2 * ROUND_TRIP)
+    serve(control, [candidate, *control.others(candidate, leader)])
+    attack.heals = attack.random.random() < 0.2
+
+
+def overtake(attack: Attack) -> None:
+    """Let a candidate's votes arrive just after it has heard of a rival's later term. No call has time to expire."""
+    control, (candidate, rival, *voters) = take_control(attack)
+    handling = attack.profile.handling
+    make_impatient(control, [candidate, rival])
+    control.connect([rival])  # its first attempt reaches no server, so it is one term ahead
+    attack.sleep(handling)
+    make_impatient(control, [candidate, rival])
+    first = len(attack.sent)
+    control.connect([candidate, *voters])
+    _await_votes(attack, voters)
+    control.connect([rival, *voters], [rival, candidate])
+    attack.sleep(2 * ROUND_TRIP + handling)
+    serve(control, [rival, *voters])
+    control.carry(first, voters, [candidate])
+    attack.sleep(handling)
+    serve(control, [candidate, *voters])
     attack.heals = attack.random.random() < 0.2
 
 

@@ -59,7 +59,9 @@ def _with_gaps_by_role(
     def gaps(servers: Iterable[Address], times: range) -> tuple[Stall, ...]:
         nodes = set(servers)
         stalls = (v for v in visits if isinstance(v.do, Stall) and v.do.node in nodes)
-        return _places(Stall, (v for v in stalls if isinstance(v.when, At) and v.when.time in times))
+        return _places(
+            Stall, (v for v in stalls if isinstance(v.when, At) and v.when.time in times)
+        )
 
     sent = [s for s in attack.sent if s.name != PLUMBING]
     if not visits or not sent:

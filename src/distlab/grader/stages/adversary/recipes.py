@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from random import Random
@@ -10,7 +11,7 @@ from typing import Any
 from distlab.core.values import MS
 from distlab.faults import Noise
 from distlab.grader.stages.adversary.attack import Attack
-from distlab.grader.stages.adversary.duels import comeback, duel
+from distlab.grader.stages.adversary.duels import comeback, duel, late_votes, overtake
 from distlab.grader.stages.adversary.lockstep import lockstep
 from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
@@ -36,14 +37,28 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "crowd": (crowd,),
     "comeback": (comeback,),
     "duel": (duel,),
+    "late votes": (late_votes, overtake),
     "tear": (tear,),
     "sleeper": (sleeper,),
     "returning sleeper": (returning_sleeper,),
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 
+OLD_KINDS: Mapping[str, str] = dict.fromkeys(
+    ("oversleep", "sleeping leader", "sleeping follower", "sleeping candidate"), "sleeper"
+)
+"""Keys of earlier releases, which an instructor's lab may still use."""
+
 OUTAGES = (*KINDS["outage"], *KINDS["one-way outage"])
 """The recipes whose faults last until an operation finishes or misses its deadline."""
+
+
+def _with_current_keys(mix: Mapping[str, int]) -> Mapping[str, int]:
+    """Add up the weights of keys that name the same kind, or each of them would repeat the same first turns."""
+    weights = Counter[str]()
+    for kind, weight in mix.items():
+        weights[OLD_KINDS.get(kind, kind)] += weight
+    return weights
 
 
 def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
@@ -51,6 +66,7 @@ def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
 
     Each kind's attacks are spread evenly.
     """
+    mix = _with_current_keys(mix)
     places = [((turn + 0.5) / mix[kind], kind, turn) for kind in mix for turn in range(mix[kind])]
     rounds, place = divmod(number - 1, len(places))
     _, kind, turn = sorted(places)[place]
@@ -63,6 +79,7 @@ def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
 
 
 def draw_shape(random: Random, recipe: Recipe, shapes: Sequence[Shape]) -> Shape:
+    """The sleepers' plots are written for the smallest and the largest cluster."""
     if choose := {sleeper: min, returning_sleeper: max}.get(recipe):
         return choose(shapes, key=lambda shape: sum(shape.values()))
     return random.choice(shapes)

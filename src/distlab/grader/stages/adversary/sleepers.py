@@ -27,7 +27,7 @@ from distlab.core.values import MS, Address
 from distlab.faults import Stall
 from distlab.grader.stages.adversary.attack import ROUND_TRIP, Attack
 from distlab.grader.stages.adversary.control import Control
-from distlab.grader.stages.adversary.duels import make_impatient
+from distlab.grader.stages.adversary.duels import late_votes, make_impatient, overtake
 from distlab.grader.stages.adversary.election import Election
 from distlab.grader.stages.adversary.kinds import PLUMBING
 from distlab.grader.stages.adversary.observer import Role
@@ -82,8 +82,10 @@ def _play_in_turn(attack: Attack, plots: Sequence[Plot]) -> None:
         for plot in plots
         for rank, gap in enumerate(gaps.get(plot.role, ()))
     ]
-    if not ranked:
-        update(attack)
+    if (
+        not ranked
+    ):  # a program with one thread has no gaps, so only the network can make it act late
+        (late_votes, overtake)[attack.turn % 2](attack)
         return
     rounds, place = divmod(attack.turn, len(ranked))
     _, plot, gap = sorted(ranked, key=lambda each: each[0])[place]
@@ -106,7 +108,9 @@ class _Play:
         self._leader = attack.busiest()
         order = [self._leader, *self._control.others(self._leader)]
         self._is_election = plot.role in ("candidate", "voter")
-        if self._is_election:  # the old leader is a voter if a rival follows, and otherwise stays outside
+        if (
+            self._is_election
+        ):  # the old leader is a voter if a rival follows, and otherwise stays outside
             order = [order[-1], *order[:-1]] if plot.has_rival else order[::-1]
         self._scene = order[: attack.majority - plot.returns]
         self._initiator, self._outsider = order[0], order[-1]
@@ -140,11 +144,16 @@ class _Play:
             control.connect(control.others(*impatient))
             control.pause(impatient)
             attack.sleep(attack.timeouts(1.6, 2))
-        if not self._is_election:  # a heartbeat should not take the stall that is meant for the update
+        if (
+            not self._is_election
+        ):  # a heartbeat should not take the stall that is meant for the update
             control.connect(self._scene)
             attack.wait(attack.timeouts(0.3, 0.3), lambda s: s.name in attack.profile.of_leader)
             attack.sleep(ROUND_TRIP)
-        duration, end = attack.timeouts(plot.timeouts, plot.timeouts), attack.now + attack.timeouts(0.4, 0.4)
+        duration, end = (
+            attack.timeouts(plot.timeouts, plot.timeouts),
+            attack.now + attack.timeouts(0.4, 0.4),
+        )
         stall(attack, self._victim, [gap], duration, duration)
         if self._is_election:
             control.connect(self._scene)
@@ -171,14 +180,18 @@ class _Play:
         if attack.unacknowledged():
             self._await_reply(self._left() * 2 // 3)
         if not self._serve(leader) and self._victim == leader:
-            control.connect(attack.servers)  # the sleeping thread may be the one that serves the quorum
+            control.connect(
+                attack.servers
+            )  # the sleeping thread may be the one that serves the quorum
             self._await_reply(self._left() // 2)
 
     def _replace_leader(self) -> None:
         """Let the impatient outsider campaign, and then wait for any leader other than the initiator."""
         attack, control, victim = self._attack, self._control, self._victim
         willing = control.others(self._initiator)
-        self._quorum = sorted(willing, key=lambda s: (s != victim, s != self._outsider, s in self._scene))
+        self._quorum = sorted(
+            willing, key=lambda s: (s != victim, s != self._outsider, s in self._scene)
+        )
         del self._quorum[attack.majority :]
         control.connect(self._quorum, [self._outsider, victim])
         attack.wait(
@@ -213,7 +226,9 @@ class _Play:
             control.connect(self._quorum[: attack.majority - 1])
             control.ask([victim])
         else:
-            control.connect(self._scene if self._initiator not in (victim, self._leader) else [victim])
+            control.connect(
+                self._scene if self._initiator not in (victim, self._leader) else [victim]
+            )
         attack.sleep(max(0, self._wakes_at + MS // 2 - attack.now))
         has_written = attack.is_writing(victim)
         self._await_reply(ROUND_TRIP)
@@ -232,7 +247,10 @@ class _Play:
             turns = [former] if self._plot.is_informed else [former, current]
         for server, group in turns:
             control.connect(group)
-            self._serve(server)
+            # TCP backs off during a partition, so the leader's connections may take long to deliver again.
+            self._serve(
+                server, self._attack.profile.timeout if server == leader else 3 * ROUND_TRIP
+            )
 
     def _audit(self, witnesses: Sequence[Address], *, loses_power: bool) -> None:
         """Let a bare majority of these servers serve alone. The first one campaigns first."""
@@ -264,9 +282,9 @@ class _Play:
         if not is_early:
             self._await_reply(3 * ROUND_TRIP)
 
-    def _serve(self, server: Address) -> bool:
+    def _serve(self, server: Address, limit: int = 3 * ROUND_TRIP) -> bool:
         self._control.ask([server])
-        return self._await_reply(3 * ROUND_TRIP)
+        return self._await_reply(limit)
 
     def _await_reply(self, limit: int) -> bool:
         attack = self._attack
