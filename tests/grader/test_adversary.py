@@ -9,7 +9,7 @@ from distlab.grade.scenario import Scenario
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.failures.minimise import minimise
 from distlab.grader.stages.adversary import Adversary
-from distlab.grader.stages.adversary.recipes import KINDS, recipe_of
+from distlab.grader.stages.adversary.recipes import KINDS, recipe_of, turn_of
 from tests.sizes import size
 
 NODES = [("13", "A"), ("13", "A", "variant:leaderless"), ("2", "D4"), ("2", "D5"), ("10", "F")]
@@ -53,6 +53,20 @@ def test_each_kind_gets_its_share_of_every_round_of_attacks():
     assert tuple(recipe for recipe in recipes if recipe in KINDS["race"]) == KINDS["race"]
 
 
+def test_the_keys_of_earlier_releases_share_the_turns_of_the_sleeper():
+    mix = {"oversleep": 1, "sleeping leader": 2, "sleeping follower": 1, "sleeping candidate": 1}
+    assert [turn_of(mix, number) for number in range(1, 8)] == [("sleeper", n) for n in range(7)]
+
+
+def test_the_profile_of_a_script_has_the_gaps_of_each_role():
+    profile = Adversary(*loaded(*SCRIPT)).profile
+    gaps = {role: set(found) for role, found in profile.gaps_by_role.items()}
+    assert gaps["leader"] - gaps["follower"]
+    assert gaps["candidate"] - gaps["leader"] - gaps["voter"]
+    assert profile.idle_gaps
+    assert gaps["follower"].isdisjoint(profile.idle_gaps)
+
+
 def test_the_profile_has_the_timeout_and_the_roles_of_messages(monkeypatch):
     part, solution = loaded("13", "A")
     profile = Adversary(part, solution).profile
@@ -81,6 +95,8 @@ def test_a_crash_under_attack_is_recorded_as_a_scenario(monkeypatch):
         ("lockstep", ("10", "F", "mutant:saves-only-when-it-accepts")),
         ("takeover", ("13", "A", "mutant:reads-locally")),
         ("shuffle", ("2", "D1", "mutant:votes-in-memory")),
+        ("sleeper", ("13", "A", "mutant:script-acknowledges-before-the-sync")),
+        ("returning sleeper", ("13", "A", "mutant:script-counts-replies-of-an-earlier-term")),
         ("brief loss", ("13", "A", "mutant:never-resends-proposals")),
         ("outage", ("2", "D4", "mutant:reads-wait-for-all")),
         ("one-way outage", ("2", "D1", "mutant:never-checks")),

@@ -79,6 +79,7 @@ def _with_gaps_by_role(
     early = [g for g in gaps(servers, range(sent[0].time)) if all(g in e for e in everywhere)]
     for role in ("follower", "candidate", "voter"):
         found[role] = tuple(gap for gap in found[role] if gap not in early) or found[role]
+    # Of those, the gaps that a server passes even before a request belong to its timers.
     idle: list[Stall] = []
     for server in attack.servers:
         asked = (request.time for request in attack.requests if request.to == server)
