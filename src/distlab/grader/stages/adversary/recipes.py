@@ -80,7 +80,8 @@ def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
 
 def draw_shape(random: Random, recipe: Recipe, shapes: Sequence[Shape]) -> Shape:
     """The sleepers' plots are written for the smallest and the largest cluster."""
-    if choose := {sleeper: min, returning_sleeper: max}.get(recipe):
+    if recipe in (sleeper, returning_sleeper):
+        choose = min if recipe is sleeper else max
         return choose(shapes, key=lambda shape: sum(shape.values()))
     return random.choice(shapes)
 
