@@ -2,9 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections import Counter
+from collections.abc import Callable, Mapping, Sequence
 from functools import partial
 from random import Random
+from typing import Any
 
 from distlab.core.values import MS
 from distlab.faults import Noise
@@ -15,15 +17,12 @@ from distlab.grader.stages.adversary.outages import brief_loss, outage
 from distlab.grader.stages.adversary.races import RACES
 from distlab.grader.stages.adversary.reigns import reigns
 from distlab.grader.stages.adversary.shuffle import shuffle
-from distlab.grader.stages.adversary.sleepers import (
-    sleeping_candidate,
-    sleeping_follower,
-    sleeping_leader,
-)
+from distlab.grader.stages.adversary.sleepers import returning_sleeper, sleeper
 from distlab.grader.stages.adversary.takeover import takeover
-from distlab.grader.stages.adversary.threads import crowd, oversleep, tear
+from distlab.grader.stages.adversary.threads import crowd, tear
 
 Recipe = Callable[[Attack], None]
+Shape = dict[str, Any]
 
 KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "reigns": (reigns,),
@@ -39,16 +38,27 @@ KINDS: Mapping[str, tuple[Recipe, ...]] = {
     "comeback": (comeback,),
     "duel": (duel,),
     "late votes": (late_votes, overtake),
-    "oversleep": (oversleep,),
     "tear": (tear,),
-    "sleeping leader": (sleeping_leader,),
-    "sleeping follower": (sleeping_follower,),
-    "sleeping candidate": (sleeping_candidate,),
+    "sleeper": (sleeper,),
+    "returning sleeper": (returning_sleeper,),
 }
 """The keys of :attr:`~distlab.grade.lab.Target.mix`, with the recipes that take turns within each."""
 
+OLD_KINDS: Mapping[str, str] = dict.fromkeys(
+    ("oversleep", "sleeping leader", "sleeping follower", "sleeping candidate"), "sleeper"
+)
+"""Keys of earlier releases, which an instructor's lab may still use."""
+
 OUTAGES = (*KINDS["outage"], *KINDS["one-way outage"])
 """The recipes whose faults last until an operation finishes or misses its deadline."""
+
+
+def _with_current_keys(mix: Mapping[str, int]) -> Mapping[str, int]:
+    """Add up the weights of keys that name the same kind, or each of them would repeat the same first turns."""
+    weights = Counter[str]()
+    for kind, weight in mix.items():
+        weights[OLD_KINDS.get(kind, kind)] += weight
+    return weights
 
 
 def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
@@ -56,6 +66,7 @@ def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
 
     Each kind's attacks are spread evenly.
     """
+    mix = _with_current_keys(mix)
     places = [((turn + 0.5) / mix[kind], kind, turn) for kind in mix for turn in range(mix[kind])]
     rounds, place = divmod(number - 1, len(places))
     _, kind, turn = sorted(places)[place]
@@ -65,6 +76,14 @@ def turn_of(mix: Mapping[str, int], number: int) -> tuple[str, int]:
 def recipe_of(mix: Mapping[str, int], number: int) -> Recipe:
     kind, turn = turn_of(mix, number)
     return KINDS[kind][turn % len(KINDS[kind])]
+
+
+def draw_shape(random: Random, recipe: Recipe, shapes: Sequence[Shape]) -> Shape:
+    """The sleepers' plots are written for the smallest and the largest cluster."""
+    if recipe in (sleeper, returning_sleeper):
+        choose = min if recipe is sleeper else max
+        return choose(shapes, key=lambda shape: sum(shape.values()))
+    return random.choice(shapes)
 
 
 def draw_noise(random: Random, recipe: Recipe) -> Noise:
