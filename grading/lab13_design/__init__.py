@@ -7,7 +7,7 @@ from distlab.grade.mutants import mutants_in, variants_in
 from distlab.grade.project.system import KeptCluster, System
 from distlab.grade.rules.own_invariants import with_own_invariants
 from grading.lab13_design import causality, compaction, replication, sharding
-from grading.lab13_design.replication.raft import invariants
+from grading.lab13_design.replication.rules import invariants
 
 LAB = Lab(
     number=13,

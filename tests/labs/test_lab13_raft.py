@@ -6,6 +6,7 @@ import time
 import pytest
 from msgspec.structs import replace
 
+from distlab.cli.results_screen import failures_of
 from distlab.grade.problems import State
 from distlab.grade.runs.perform import perform
 from distlab.grade.solution import load_lab, load_solution, solutions_folder
@@ -15,7 +16,7 @@ from distlab.grader.engine.invariant_runs import InvariantRuns
 from distlab.grader.engine.step_checks import StepChecks, with_step_results
 from distlab.grader.failures.recording import record
 from distlab.grader.failures.story import with_story
-from distlab.grader.reports.result import first_open
+from distlab.grader.reports.result import LabResult, Report, first_open
 from tests.command_line import output_of
 from tests.half_finished import project_with
 
@@ -35,6 +36,7 @@ ANSWERS_EVERY_REPLY = (
     "        self.answer_reads()\n",
     "        self.answer_reads()\n        self.broadcast()\n",
 )
+ALWAYS_TRUNCATES = ("self.commit(min(", "del self.entries[length:]; self.commit(min(")
 NEVER_BACKS_UP = ("self.next_index[sender] = reply.length\n", "pass\n")
 
 
@@ -128,6 +130,10 @@ def test_a_missing_rule_is_first_noticed_by_its_step(raft, number, edit):
             "must not restart its timer",
         ),
         (("self.save(SavedVote(self.term, sender))", "pass"), "and restarted"),
+        (
+            ALWAYS_TRUNCATES,
+            "shortened the log",
+        ),
         (("role=self.role", "role=3"), "must be one of follower"),
         (("role=self.role", "role=self.rol"), "describe_raft raised AttributeError"),
     ],
@@ -152,6 +158,22 @@ def test_an_invariant_names_the_wrong_decision_and_changes_no_points(raft):
     assert plain.promises[-1].broken is None
     assert "could be elected by" in described.promises[-1].broken.reason
     assert described.earned == plain.earned < plain.points
+
+
+def test_a_failed_step_is_shown_before_an_invariant_that_needs_a_later_step(raft):
+    lab, part, solution = raft(DESCRIBED, NO_DISK, (" or vote.term != self.term", ""))
+    result = with_step_results(
+        graded(lab, part, solution), StepChecks(lab, part, solution).results()
+    )
+    assert result.promises[-1].state is State.FAILED
+    report = Report(
+        labs=(LabResult(13, lab.name, lab.title, (result,)),),
+        seed=1,
+        release="",
+        solution="own",
+        prior="reference",
+    )
+    assert "a vote from its first" in failures_of(report)[0].promise.broken.reason
 
 
 def test_the_invariants_blame_no_correct_raft(raft):

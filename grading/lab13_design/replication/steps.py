@@ -13,7 +13,7 @@ from distlab.faults import At, Crash, Duplicate, Nth
 from distlab.grade.lab import Step
 from distlab.grade.schedules import Planned, cut, partition
 from grading.lab13_design.replication.cluster import CLIENT, addresses
-from grading.lab13_design.replication.raft import elections
+from grading.lab13_design.replication.rules import elections
 from grading.lab13_design.replication.schedules import REJOINING, append, get, schedule
 
 SERVERS = addresses(3)
@@ -26,6 +26,17 @@ step = partial(Step, page="labs/lab13-raft.md")
 def _stop(at: int, server: str) -> Planned:
     return At(at * MS), Crash(server)
 
+
+_TAKEOVERS = [
+    schedule(
+        f"{gone} stops before the first request",
+        "The other two servers must serve one list.",
+        _stop(1000, gone),
+        append(2000, first, "a"),
+        get(3000, second),
+    )
+    for gone, first, second in ROTATIONS
+]
 
 STEPS = (
     step(
@@ -75,16 +86,7 @@ STEPS = (
         "step-heartbeats",
         checks=[
             *elections.ELECTING,
-            *(
-                schedule(
-                    f"{gone} stops before the first request",
-                    "The other two servers must serve one list.",
-                    _stop(1000, gone),
-                    append(2000, first, "a"),
-                    get(3000, second),
-                )
-                for gone, first, second in ROTATIONS
-            ),
+            *_TAKEOVERS,
         ],
     ),
     step(
@@ -92,6 +94,7 @@ STEPS = (
         "step-votes",
         checks=[
             *elections.ELECTING_SAFELY,
+            *_TAKEOVERS,  # a fixed leader needs no majority, and would pass the rest
             *(
                 schedule(
                     f"{alone} starts alone",
@@ -152,7 +155,11 @@ STEPS = (
     step(
         "An isolated server rejoins",
         "step-rejoin",
-        checks=[*REJOINING, *(f"{server} is isolated" for server in SERVERS)],
+        checks=[
+            elections.keeps_entries,
+            *REJOINING,
+            *(f"{server} is isolated" for server in SERVERS),
+        ],
     ),
     step(
         "A value survives a power failure",

@@ -32,7 +32,8 @@ def failures_of(report: Report) -> list[Failure]:
     """Return the failures in the order in which a student should fix them."""
     found = _broken(report) or _broken(failures_together(report))
     # A broken invariant of the student's own is the first wrong step, rather than its symptom.
-    found.sort(key=lambda one: not _is_own_invariant(one.promise))
+    # But a failed step stays ahead, because the invariant's run may need what later steps add.
+    found.sort(key=lambda one: not _is_own_invariant(one.promise) or _follows_a_step(one))
     return found or _untested(report) or _broken(report, with_full_points=True)
 
 
@@ -55,6 +56,11 @@ def _untested(report: Report) -> list[Failure]:
         if not (part.fault or part.unstarted or part.shows_only_steps)
         for promise in with_state(part, State.UNKNOWN)
     ]
+
+
+def _follows_a_step(failure: Failure) -> bool:
+    steps = failure.part.step_failures
+    return bool(steps) and failure.promise is not steps[0]
 
 
 def _is_own_invariant(promise: PromiseResult) -> bool:

@@ -12,7 +12,7 @@ from distlab.check import Verdict, broken, kept
 from distlab.core.errors import BadValue
 from distlab.grade.rules.own_invariants import Running
 from distlab.grade.solution import Solution
-from grading.lab13_design.replication.raft.description import State, is_described, state_of
+from grading.lab13_design.replication.rules.description import State, is_described, state_of
 
 Servers = Mapping[str, State | None]
 """The state of a server that is down is unknown. So is that of one that may still lose its state in a crash."""

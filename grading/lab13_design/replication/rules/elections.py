@@ -10,15 +10,15 @@ import contextlib
 from collections.abc import Callable, Sequence
 from functools import wraps
 
-from distlab.core import MS, SECOND
+from distlab.core import MS, SECOND, Address
 from distlab.core.effects import Effect, Sent
 from distlab.core.errors import BadValue
 from distlab.grade.lab import UnitTest
 from distlab.grade.solution import Solution
 from distlab.grade.unit_tests import Bench, Wrong, require, unit_test
-from grading.lab13_design.replication.cluster import addresses
-from grading.lab13_design.replication.raft.description import State, is_described, state_of
-from labs.lab13_design.protocol import ServerConfig
+from grading.lab13_design.replication.cluster import CLIENT, addresses
+from grading.lab13_design.replication.rules.description import State, is_described, state_of
+from labs.lab13_design.protocol import Request, ServerConfig
 
 CONFIG = ServerConfig(addresses(3))
 GRACE = 10 * MS
@@ -215,6 +215,22 @@ def remembers_votes(s1: Server, s2: Server, s3: Server) -> None:
             f"{server.address} {deed} in term {before.term}, and restarted. "
             f"Its term is now {after.term}, and its vote is {after.vote}.",
         )
+
+
+@_check("a heartbeat arrives after a later entry")
+def keeps_entries(s1: Server, s2: Server, s3: Server) -> None:
+    heartbeat = s1.wins(s2)
+    s1.receives(s2, s2.receives(s1, heartbeat))
+    effects = list(s1.deliver(Request(1, "x", "a"), Address(CLIENT)))
+    for _ in range(10):
+        effects = [*s1.receives(s2, s2.receives(s1, effects))]
+    before = s2.state.log
+    s2.receives(s1, heartbeat)
+    require(
+        len(s2.state.log) >= len(before),
+        f"An old message from its leader shortened the log of s2 from {len(before)} to {len(s2.state.log)} entries. "
+        "The leader may have counted them already.",
+    )
 
 
 ELECTING = (wins_with_a_majority, votes_in_each_term)
