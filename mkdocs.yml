@@ -111,6 +111,7 @@ nav:
           - labs/lab13-warmup.md
       - "14 Sockets and concurrency":
           - labs/lab14.md
+          - labs/lab14-mapreduce.md
           - labs/lab14-warmup.md
       - labs/own-tests.md
       - labs/kill-matrix.md

@@ -165,7 +165,8 @@ class RoutePages:
             if track is afternoon:
                 yield "- [Tutorial](../tutorial.md) *10 minutes* [Lecture 1](../lectures/introduction.md){.lecture}"
             for stage in track.stages:
-                item = f"- [{stage.title}]({self._pages[stage.parts[0]]}) *{self._about(stage)}*"
+                page = stage.page or self._pages[stage.parts[0]]
+                item = f"- [{stage.title}]({page}) *{self._about(stage)}*"
                 for title, file in self._lectures_of(stage.parts):
                     item += f" [Lecture {title.partition('.')[0]}](../lectures/{file}){{.lecture}}"
                 yield item
@@ -194,9 +195,7 @@ class RoutePages:
         yield f'<rect width="{width}" height="{height}" rx="8" fill="#161b22"/>'
         yield from self._drawn(afternoon, GAP, GAP + 16, len(others))
         offers = [f"or from the tutorial straight to {stage.title}" for stage in shortcuts()]
-        for detour in detours():
-            lab = load_definition(detour.lab)
-            offers.append(f"optional: lab {lab.number}, {lab.title.lower()}")
+        offers += (detour.offer for detour in detours())
         for row, offer in enumerate(offers):
             place = f'x="{GAP + across * (1 + len(afternoon.stages))}" y="{GAP + 34 + 16 * row}"'
             yield f'<text {place} fill="#9da7b1">{escape(offer)}</text>'

@@ -93,7 +93,7 @@ def test_a_class_that_graded_all_earlier_labs_keeps_its_total():
 
 def test_only_a_student_who_began_the_lab_is_offered_its_next_part():
     assert [part for _, part in next_parts(["0A", "0B"], efforts())] == ["1B"]
-    assert [part for _, part in next_parts(["0A", "0B", "14A"], efforts())] == ["14B", "1B"]
+    assert [part for _, part in next_parts(["0A", "0B", "14A"], efforts())] == ["14B", "14E", "1B"]
 
 
 @pytest.mark.parametrize("server", [0, 2])

@@ -11,7 +11,7 @@ from distlab.grade.lab import Run
 from distlab.hosted import Frames
 from distlab.hosted.labs import Datagram
 from distlab.trace import Event, Kind
-from grading.lab14_sockets.mapreduce import application
+from grading.lab14_sockets.mapreduce.cluster import application
 from labs.lab14_sockets.mr_store import perform
 
 

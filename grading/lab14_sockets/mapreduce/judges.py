@@ -11,8 +11,7 @@ from distlab.grade.lab import Run, Situation, all_of
 from distlab.grade.stability import is_fault_free
 from distlab.hosted import Frames
 from distlab.trace import Kind
-from grading.lab14_sockets.mapreduce import application
-from grading.lab14_sockets.mapreduce.cluster import PATIENCE, WORKERS
+from grading.lab14_sockets.mapreduce.cluster import PATIENCE, WORKERS, application
 from grading.lab14_sockets.mapreduce.facts import Facts, Request, facts
 from grading.lab14_sockets.shared.facts import faults_end
 from grading.lab14_sockets.shared.judges import sends_only

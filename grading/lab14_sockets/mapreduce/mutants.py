@@ -5,7 +5,6 @@ from distlab.grade.mutants import Mutants
 mutants = Mutants("E")
 
 COORDINATOR, WORKER = "mr_coordinator", "mr_worker"
-REPORT = 'due_at.pop(json.loads(body)["finished"], None)'
 OUTPUT = "publish(files, f\"out/{task['number']}\""
 
 mutants.edit(
@@ -20,9 +19,11 @@ mutants.edit(
     COORDINATOR,
     "Ignores the phase of a report, so a late map completes the reduce with the same number.",
     (
-        REPORT,
-        REPORT
-        + '\n        due_at.pop(json.loads(body)["finished"].replace("map", "reduce"), None) if all(due_at.values()) else None',
+        'due_at.pop(json.loads(body)["finished"], None)',
+        'finished = json.loads(body)["finished"]\n'
+        '        if "reduce 0" in tasks and all(due_at.values()):\n'
+        '            finished = finished.replace("map", "reduce")\n'
+        "        due_at.pop(finished, None)",
     ),
     breaks="SK-S8",
 )

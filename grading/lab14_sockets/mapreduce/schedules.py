@@ -98,14 +98,14 @@ LOSSES = tuple(
     for is_outward, number in ((False, 1), (False, 2), (False, 3), (True, 1), (True, 2))
 )
 
-SCHEDULES = (*CALM, *DEAD_OR_LATE, *LOSSES)
+SCHEDULES = (schedule("an empty job", "It has no tasks.", job([], 0)), *CALM, *DEAD_OR_LATE, *LOSSES)
 
 STEPS = (
     Step(
         "An empty job gets a reply",
         "step-reply",
         ["mr_coordinator.coordinate"],
-        [schedule("an empty job", "It needs no worker.", job([], 0), workers=0)],
+        [schedule("an empty job, without workers", "It needs none.", job([], 0), workers=0)],
         not_yet=["SK-S8", "SK-S9", "SK-C4"],
     ),
     Step(

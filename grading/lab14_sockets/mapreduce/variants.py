@@ -12,7 +12,8 @@ variants.edit(
     ("min(due_at,", "min(reversed(due_at),"),
     (
         '{"done": True})',
-        '{"done": True})\n    workers.close(linger=0)\n    client.close()\n    context.term()\n    return',
+        '{"done": True})\n    workers.close(linger=0)\n    client.close()\n'
+        "    context.term()\n    return",
     ),
 )
 variants.edit(

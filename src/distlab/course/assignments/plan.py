@@ -13,6 +13,7 @@ PLANS = (
     "replication",
     "data",
     "mapreduce-raft",
+    "empty-files",
     "raft",
     "tasks",
     "tail",

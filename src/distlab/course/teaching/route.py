@@ -39,13 +39,17 @@ class Stage(Struct, frozen=True):
     parts: tuple[str, ...]
     is_shortcut: bool = False
     """Whether students are invited to come here straight from the tutorial."""
+    page: str = ""
+    """Where to begin, if that is not the first part's handout."""
 
 
 class Track(Struct, frozen=True):
     title: str
     stages: tuple[Stage, ...]
-    lab: str = ""
-    """The lab of a detour."""
+    labs: tuple[str, ...] = ()
+    """The labs of a detour."""
+    offer: str = ""
+    """A detour's line in the picture of the map."""
 
     @property
     def parts(self) -> list[str]:
@@ -62,8 +66,8 @@ def tracks() -> list[Track]:
 
 
 def detours() -> list[Track]:
-    """Return the optional labs, unless an instructor's own lab has taken the number."""
-    return [detour for detour in _routes()["detour"] if detour.lab in lab_names()]
+    """Return the optional routes, unless an instructor's own lab has taken one of their numbers."""
+    return [detour for detour in _routes()["detour"] if set(detour.labs) <= set(lab_names())]
 
 
 def _routes() -> dict[str, list[Track]]:
@@ -131,9 +135,9 @@ def next_parts(done: Collection[str], known: Mapping[str, Effort]) -> list[tuple
         del best[1:]
     chosen = {first_open(part) for part in best}
     found = [(track, part) for track in everything for part in track.parts if part in chosen]
-    for detour in detours():
+    for detour in reversed(detours()):
         left = [part for part in detour.parts if part in known and part not in done]
-        if left and any(part in done for part in detour.parts):
+        if left and detour.parts[0] in done:
             found.insert(0, (detour, left[0]))
     return found
 

@@ -32,14 +32,14 @@ def stage(solution: Solution, workspace: Path, folder: Path | None = None) -> Li
     ports, output = FreePorts(), workspace / "output.txt"
     found = members(solution, ports, {"mr_app": application})
     # The client learns from the store when this worker is in a map, and its call then triggers the kill.
-    slow = {"mr_users_app": application, "mr_app": HERE / "live_application.py"}
+    slow = {"mr_users_app": application, "mr_app": HERE / "slow_application.py"}
     found["worker1"] = members(solution, ports, slow)["worker1"]
     modules = {
         "mr_files": GIVEN / "mr_files.py",
         "mr_app": application,
         "mr_job": GIVEN / "mr_job.py",
     }
-    found["client"] = provided(program(HERE / "live_client.py", main=False), modules)
+    found["client"] = provided(program(HERE / "client.py", main=False), modules)
     endpoints = ports("coordinator", PORT), ports("store", STORE_PORT)
 
     def judge(run: Run) -> Sequence[Judged]:
