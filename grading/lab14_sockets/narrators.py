@@ -1,6 +1,7 @@
 """Reports show the contents of messages, and the lines at which the programs wait. Part E tells its job's story."""
 
-from collections.abc import Iterator, Mapping
+import json
+from collections.abc import Iterator, Mapping, Sequence
 from functools import cached_property
 from typing import Any
 
@@ -10,15 +11,18 @@ from distlab.hosted import Frames
 from distlab.hosted.labs import Datagram
 from distlab.hosted.narrator import ProgramNarrator
 from distlab.trace import Event, Kind
+from grading.lab14_sockets.mapreduce.cluster import WORKERS
 from grading.lab14_sockets.mapreduce.facts import Call, Facts, Request, facts
+from labs.lab14_sockets.mr_store import perform
 
-MOST_CALLS = 4
+MOST_CALLS, MOST_READS = 4, 2
 
 
 class JobNarrator(ProgramNarrator):
     """Tells which worker got which task, and which files it wrote. The store's step stands for a whole request."""
 
     state_steps = 0
+    tells_everything = True
 
     @cached_property
     def _job(self) -> Facts:
@@ -47,8 +51,21 @@ class JobNarrator(ProgramNarrator):
         for call in self._job.calls:
             if event in (call.begin, call.end):
                 return f"{'begins' if event == call.begin else 'finishes'} {call}"
+        if event.kind == Kind.DELIVER and event.peer == "store":
+            request = self._requests.get(self.events[event.cause].cause)
+            is_needed = event in self.evidence or not self._has_call(event)
+            if request and is_needed:
+                result = "an error" if request.result is None else "the result"
+                return f"gets {result} for its {request.verb} of {request.name}"
         is_hidden = self.is_plumbing(event) and event not in self.evidence
         return "" if is_hidden or event.kind == Kind.TIMER else super().phrase(event)
+
+    def _has_call(self, step: Event) -> bool:
+        return any(call.begin.cause == step.id for call in self._job.calls)
+
+    def shows_changes(self, node: str) -> bool:
+        """A worker's variables only repeat its task and its files."""
+        return node == "coordinator"
 
     def is_plumbing(self, event: Event) -> bool:
         if event.id in self._requests:
@@ -65,13 +82,39 @@ class JobNarrator(ProgramNarrator):
 
     def proof(self) -> Iterator[Event]:
         for call in self._notable_calls():
-            yield from self._assignment(call)
+            yield from (*self._last_order(call.begin.node, call.begin.id), call.begin)
         for request in self._cited:
             yield from (each.event for each in self._writes_of(request))
-        for read, change in self._early_reads():
-            yield from (read.event, *([change.event] if change else ()))
-        if self._job.reply in self.evidence or not self.promise:
-            yield from self._heard_by("coordinator", self.until)[-2:]
+        if self._blamed is None or self._blamed.node == "coordinator":
+            yield from self._heard_by("coordinator", self.until)[-3:]
+            return
+        yield from self._last_order(self._worker, self._blamed.id)
+        suspects = (
+            self._missed or sorted(self._reads, key=lambda r: len(r.result or ""))[-MOST_READS:]
+        )
+        yield from (request.event for request in suspects)
+
+    @cached_property
+    def _blamed(self) -> Event | None:
+        """Return the last request of a worker for a cited file, or else the last cited event."""
+        requests = (each for last in self._cited for each in (*self._writes_of(last), last))
+        events = [each.event for each in requests if each.event.peer != "coordinator"]
+        return next(reversed(events or self.evidence), None)
+
+    @cached_property
+    def _worker(self) -> str:
+        event = self._blamed
+        return "" if event is None else event.peer if event.id in self._requests else event.node
+
+    @cached_property
+    def _reads(self) -> list[Request]:
+        """Return what the blamed worker has read for its task."""
+        if self._blamed is None or self._worker not in WORKERS:
+            return []
+        end = self._blamed.id
+        start = max((event.id for event in self._heard_by(self._worker, end)), default=0)
+        reads = (request for request in self._job.requests if request.verb in ("read", "names"))
+        return [r for r in reads if r.event.peer == self._worker and start < r.event.id < end]
 
     @cached_property
     def _cited(self) -> list[Request]:
@@ -88,10 +131,9 @@ class JobNarrator(ProgramNarrator):
         chosen += (c for c in calls if len(self._job.calls_of(c.function, c.subject)) > 1)
         return [*{call.begin.id: call for call in chosen or calls}.values()][:MOST_CALLS]
 
-    def _assignment(self, call: Call) -> list[Event]:
-        """Return the coordinator's message that led to the call, and the call's beginning."""
-        heard = self._heard_by(call.begin.node, call.begin.id)
-        return [*(self.events[event.cause] for event in heard[-1:]), call.begin]
+    def _last_order(self, worker: str, until: int) -> list[Event]:
+        """Return the sending of the last message that the worker has received, which is usually its task."""
+        return [self.events[event.cause] for event in self._heard_by(worker, until)[-1:]]
 
     def _heard_by(self, node: str, until: int) -> list[Event]:
         found = self.find(Kind.DELIVER, Frames, node=node, until=until)
@@ -102,38 +144,25 @@ class JobNarrator(ProgramNarrator):
         earlier = (r for r in self._job.requests if r.is_change and r.event.id < last.event.id)
         return [request for request in earlier if request.target == last.name][-2:]
 
-    def _early_reads(self) -> Iterator[tuple[Request, Request | None]]:
-        """Yield the last read by a blamed worker that missed data, with the change that would have supplied it."""
-        last = self._cited[-1:]
-        node = last[0].event.peer if last else self.evidence[-1].node if self.evidence else ""
-        until = last[0].event.id if last else self.until
-        since = max((event.id for event in self._heard_by(node, until)), default=0)
-        reads = [
-            r for r in self._job.requests if r.event.peer == node and since < r.event.id < until
-        ]
-        for read in reversed([request for request in reads if not request.is_change]):
-            related = [r for r in self._job.requests if r.is_change and _concerns(read, r)]
-            before = [r for r in related if r.event.id < read.event.id]
-            later = [r for r in related if r.event.id > read.event.id]
-            if read.verb == "names":
-                later = [r for r in later if r.target not in {each.target for each in before}]
-            else:
-                later = [r for r in later if r.content != read.result]
-            if later or read.result is None:
-                yield (
-                    read,
-                    next(iter([*before[-1:], *later] if read.result is None else later), None),
-                )
-                return
+    @cached_property
+    def _missed(self) -> tuple[Request, Request] | None:
+        """Return a read in the blamed worker's task that would have found more at another time, and the reason."""
+        for read in self._reads:
+            if change := _spoiler(read, self._job.requests):
+                return read, change
+        return None
 
     # -- Conclusions --------------------------------------------------------------------------------------------------
 
     def why(self) -> str:
-        for read, change in self._early_reads():
-            if change is not None and change.event.id > read.event.id:
-                asked = f"{read.event.peer} asked for {read.name} at {ms(read.event.time)}"
-                return f"{asked}, before {change.event.peer} had written {change.target}."
-        return super().why() if not self._job.calls else ""
+        if self._missed is None:
+            return "" if self._job.calls else super().why()
+        read, change = self._missed
+        asked = f"{read.event.peer} asked for {read.name!r} at {ms(read.event.time)}"
+        if change.event.id > read.event.id:
+            return f"{asked}, before {change.event.peer} had written {change.target}."
+        deed = {"create": "emptied", "remove": "removed"}.get(change.verb, "replaced or moved")
+        return f"{asked}, after {change.event.peer} had {deed} {change.name}."
 
     def waiting(self) -> Iterator[str]:
         job = self._job
@@ -144,21 +173,39 @@ class JobNarrator(ProgramNarrator):
                 break
         missing = [name for name in job.outputs() if name not in job.files]
         yield f"The store lacks {listed(missing)}." if missing else "All outputs exist."
+        if exited := [n for n, probe in self.run.probes.items() if getattr(probe, "has_exited", 0)]:
+            yield f"These programs have exited: {listed([*exited])}."
         yield from super().waiting()
 
 
-def _concerns(read: Request, change: Request) -> bool:
-    if read.verb == "names":
-        return change.target.startswith(read.name)
-    return read.name in (change.name, change.target)
+def _spoiler(read: Request, requests: Sequence[Request]) -> Request | None:
+    """Return the change that had taken data away from the read, or else the first later one that adds some."""
+
+    def size(result: str | None) -> int:
+        if read.verb == "names":  # temporary names come and go
+            return len(set(json.loads(result or "[]")) - moved)
+        return -1 if result is None else len(result)
+
+    moved = {request.name for request in requests if request.verb == "rename"}
+    files: dict[str, str] = {}
+    found, previous = None, -1
+    for request in requests:
+        perform(files, request.verb, request.name, request.text)
+        now = size(perform(files, read.verb, read.name, ""))
+        if request.event.id < read.event.id:
+            found = request if previous > size(read.result) >= now else found
+        elif found or now > size(read.result):
+            return found or request
+        previous = now
+    return found
 
 
 def _deed(request: Request) -> str:
     if request.result is None:
-        return f"cannot {request.verb} {request.name}, which is missing,"
+        return f"finds no {request.name} to {request.verb}"
     return {
         "read": f"reads {request.result!r} from {request.name}",
-        "names": f"lists {request.result}",
+        "names": f"lists {request.result} under {request.name!r}",
         "create": f"makes {request.name} empty",
         "append": f"appends {request.text!r} to {request.name}",
         "rename": f"renames {request.name} to {request.text}",

@@ -39,7 +39,7 @@ def only_workers_compute(run: Run) -> Verdict:
 
 def uses_the_application(run: Run) -> Verdict:
     job = facts(run)
-    for function, subjects in job.subjects().items() if job.reply else ():
+    for function, subjects in job.subjects().items() if job.reply and is_fault_free(run) else ():
         if subjects and not job.calls_of(function):
             assert job.reply is not None
             reason = f"The coordinator replied, but no worker ever called mr_app.{function}."

@@ -98,7 +98,12 @@ LOSSES = tuple(
     for is_outward, number in ((False, 1), (False, 2), (False, 3), (True, 1), (True, 2))
 )
 
-SCHEDULES = (schedule("an empty job", "It has no tasks.", job([], 0)), *CALM, *DEAD_OR_LATE, *LOSSES)
+SCHEDULES = (
+    schedule("an empty job", "It has no tasks.", job([], 0)),
+    *CALM,
+    *DEAD_OR_LATE,
+    *LOSSES,
+)
 
 STEPS = (
     Step(

@@ -36,6 +36,8 @@ class Narrator:
     """The number of steps that the story adds because they produced the state on which the failure depends."""
     is_detailed = False
     """Whether a step names every field that it changed, and stuck nodes show their fields and last messages."""
+    tells_everything = False
+    """Whether :meth:`proof` is the whole story. Otherwise it is filled up with steps that change variables."""
 
     def __init__(self, run: Run, promise: str, verdict: Verdict) -> None:
         self.run = run
@@ -113,6 +115,10 @@ class Narrator:
     def is_plumbing(self, event: Event) -> bool:
         """Return whether the program cannot see this event, as with a handshake. A step of only those is omitted."""
         return False
+
+    def shows_changes(self, node: str) -> bool:
+        """Return whether this node's steps list the variables that they change."""
+        return True
 
     def view(self, node: str, probe: Any) -> Mapping[str, str]:
         """Return the node's row in the state table, by column, given its ``probe()`` result. Return {} to omit the

@@ -1,5 +1,6 @@
 """Runs part 14E on real sockets, with the user's ``mr_app.py`` and, with ``INPUT``, the user's texts."""
 
+import os
 from collections.abc import Sequence
 from pathlib import Path
 
@@ -60,7 +61,7 @@ def stage(solution: Solution, workspace: Path, folder: Path | None = None) -> Li
         ],
         faults=[Fault(Doing("client", "finish"), Crash("worker1", SECOND, Survival.ALL))],
         judge=judge,
-        keep=lambda run: [f"output: {output.relative_to(root())}"] * output.exists(),
+        keep=lambda run: [os.path.relpath(output)] * output.exists(),
         needs_one_machine=True,
     )
 

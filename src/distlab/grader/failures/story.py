@@ -218,7 +218,7 @@ class _Telling:
     def _add_key_steps(self, struck: Sequence[Event], steps: Steps) -> list[int]:
         """Add the steps that explain a failure of programs. Return those that changed what invariants read."""
         programs = self._state.of_programs
-        if programs is None:
+        if programs is None or self._narrator.tells_everything:
             return []
         struck = struck[:MOST_KEY_FAULTS]
         effects = []
@@ -241,6 +241,8 @@ class _Telling:
         if self._is_liveness and self._is_absence:
             for step in self._variety.loops(end)[:MOST_LOOPS]:
                 self._add_reaction(step, steps)
+        if self._narrator.tells_everything:
+            return
         is_stuck = self._is_liveness or self._is_absence
         told = self._narrator.end
         additions = (
@@ -333,6 +335,7 @@ class _Telling:
             )
         is_fault = step[-1].kind in FAULTS
         is_brief = is_fault or number in self._fillers
+        is_brief |= not self._narrator.shows_changes(step[-1].node)
         changed = () if is_brief else tuple(self._state.changes(step[-1].node, number))
         caption = self._captions.of(step, first)
         is_fault |= number in self._injected
