@@ -6,8 +6,12 @@ import sys
 from collections import Counter
 
 import pytest
+from msgspec.structs import replace
 
 from distlab.course.assignments.model import names_that_select
+from distlab.course.classroom.course import Plan
+from distlab.course.classroom.regrading.settings import Settings, added_since
+from distlab.course.classroom.seeds import Seeds
 from distlab.grade.problems import State
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import load_lab, load_solution, root
@@ -192,3 +196,20 @@ def test_the_handouts_terminal_commands_count_words(tmp_path):
     assert sorted(done.stdout.splitlines()) == sorted(f"{w} {n}" for w, n in counts.items())
     assert (done.returncode, again.returncode) == (0, 2)
     assert "start all programs again" in again.stderr
+
+
+def test_a_class_that_was_graded_without_the_new_part_keeps_its_total():
+    plan = Plan(Seeds(), ("lab14_sockets",))
+    stored = [Settings("", plan.labs, "", ("14A", "14B", "14C", "14D"))]
+    kept = replace(plan, omitted=added_since(stored, plan))
+    assert Settings.of(kept) == stored[0]
+    assert added_since([Settings.of(plan)], plan) == added_since([], plan) == ()
+    assert added_since(stored, replace(plan, part="e")) == ()
+
+
+@pytest.mark.system
+def test_a_crash_in_a_step_without_promises_is_explained(tmp_path):
+    project = project_with(tmp_path, ["14E"])
+    edit(project, "mr_worker", ("coordinator.poll(", "coordinator.pol("))
+    shown = output_of(project, "grade", "--part=14E", code=1)
+    assert "CRASHED AttributeError in work" in shown

@@ -23,7 +23,7 @@ PART = Part(
     steps=STEPS,
     generate=generate,
     simpler=smaller_jobs,
-    runs=40,
+    runs=45,
     record=RECORD_MESSAGES,
     promises=(
         Promise(
@@ -31,7 +31,7 @@ PART = Part(
             "From the reply on, every output must exist and be right.",
             12,
             "promises",
-            judge=all_of(judges.is_mapreduce, judges.reply_means_right),
+            judge=all_of(judges.reply_means_right, judges.is_mapreduce),
             needs=(judges.FINISHED,),
         ),
         Promise(

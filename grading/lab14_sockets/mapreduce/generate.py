@@ -11,17 +11,18 @@ from grading.lab14_sockets.mapreduce.cluster import WORKERS, job
 from grading.lab14_sockets.mapreduce.schedules import EVEN, after_call
 from grading.lab14_sockets.shared.generate import draw_noise
 
-WORDS = ("ant", "bee", "cat", "dog", "eel", "fox")
+WORDS = ("ant", "bee", "cat", "dog", "eel", "fox", "gnu", "hen")
 """With ``n`` reducers, the first ``2n`` of them give each reducer two keys, which take one second."""
 
 
 def generate(random: Random) -> Scenario:
     only_crashes = random.random() < 0.2
-    faults = [
-        fault
-        for _ in range(random.choice([1, 2, 2, 3, 4]))
-        for fault in _faults(random, random.choice(WORKERS), only_crashes)
-    ]
+    faults = []
+    for _ in range(random.choice([1, 2, 2, 3])):
+        # The same fault often strikes several workers, so that no healthy one can hide a mistake.
+        seed = random.getrandbits(30)
+        for worker in random.sample(WORKERS, random.choice([1, 1, 2, 3])):
+            faults += _faults(Random(seed), worker, only_crashes)
     distinct = dict(faults).items()  # two delays of one message would add up
     return from_steps(_job(random), *distinct, heal_at=MAPREDUCE.ends_by, noise=draw_noise(random))
 
@@ -30,8 +31,8 @@ def _job(random: Random) -> Call:
     at = random.choice([0, 0, random.randrange(600)])
     if random.random() < 0.3:
         return job(EVEN, 3, at)
-    reducers = random.randint(1, 3)
-    lengths = random.choices([0, 1, 2, 4, 4], k=random.randint(1, 4))
+    reducers = random.randint(1, 4)
+    lengths = random.choices([0, 1, 2, 4, 4], k=random.randint(1, 6))
     return job(
         [" ".join(random.choices(WORDS[: 2 * reducers], k=n)) for n in lengths], reducers, at
     )
@@ -56,8 +57,9 @@ def _faults(random: Random, worker: str, only_crashes: bool) -> list[Planned]:
         return random.choice(choices)
     action: AnyAction = Pause(worker, length)
     if kind == "crash":
-        is_final = MAPREDUCE.of(FailStop, worker) and random.random() < 0.5
-        action = FailStop(worker) if is_final else Crash(worker, length // random.choice([1, 10]))
+        action = Crash(worker, length // random.choice([1, 10]))
+        if random.random() < 0.5 and MAPREDUCE.of(FailStop, worker):
+            action = FailStop(worker)
     before_message = Doing(worker, "send", "Frames", random.randint(1, 20))
     return [
         random.choice(

@@ -1,6 +1,6 @@
 """The judges of part 14E. They know no message between the coordinator and the workers."""
 
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 from itertools import pairwise
 
 from distlab.check import Verdict, broken, kept, never
@@ -91,11 +91,11 @@ def _flaw(content: str | None, expected: Mapping[str, str]) -> tuple[str, str, s
         )
         return f"has a wrong line for {key!r}", want, got
     flaw = "is not sorted" if sorted(keys) == [*expected] else "has the wrong keys"
-    return (
-        flaw if lines else "is empty",
-        ", ".join(expected) or "no lines",
-        ", ".join(keys) or "no lines",
-    )
+    return flaw if lines else "is empty", _lines_for([*expected]), _lines_for(keys)
+
+
+def _lines_for(keys: Sequence[str]) -> str:
+    return f"lines for {', '.join(keys)}" if keys else "no lines"
 
 
 def _output_changes(job: Facts) -> Iterator[tuple[Request, str, str | None]]:

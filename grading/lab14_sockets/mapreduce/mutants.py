@@ -125,3 +125,22 @@ mutants.edit(
     ),
     breaks="SK-L5",
 )
+mutants.edit(
+    "bans-a-late-worker",
+    COORDINATOR,
+    "Never again gives a task to a worker that has missed a deadline, although it was only paused.",
+    ("TIMEOUT = 2.5", "TIMEOUT = 2.5\nbusy_until = {}"),
+    (
+        "        name = min(",
+        "        if busy_until.get(worker, 1e99) < time.monotonic():\n"
+        "            continue\n"
+        "        busy_until.pop(worker, None)\n"
+        "        name = min(",
+    ),
+    ("due_at[name] = time", "due_at[name] = busy_until[worker] = time"),
+    (
+        "        if not due_at:\n",
+        "        if not due_at:\n            busy_until.pop(worker, None)\n",
+    ),
+    breaks="SK-L5",
+)

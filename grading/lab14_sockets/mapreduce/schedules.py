@@ -84,8 +84,8 @@ DEAD_OR_LATE = (
 LOSSES = tuple(
     schedule(
         f"{'the coordinator loses' if is_outward else 'each worker loses'} message {number}",
-        "The connection breaks, and neither side is told.",
-        job(EVEN, 3),
+        "The connection breaks, and neither side is told. There are more tasks than workers.",
+        job([*EVEN, "ant", "gnu bee"], 4),
         *(
             (
                 Nth(*(("coordinator", w) if is_outward else (w, "coordinator")), number, "Frames"),
@@ -117,7 +117,8 @@ STEPS = (
         "Workers map",
         "step-map",
         ["mr_worker.work"],
-        CALM[:1],
+        # Without words, a mistake in the handling of pairs cannot fail this earlier step.
+        [schedule("three empty inputs", "Each needs its call of map.", job(["", "", ""], 1))],
         needs=[MAPPED],
         not_yet=["SK-S8", "SK-S9", "SK-C4", "SK-L5"],
     ),

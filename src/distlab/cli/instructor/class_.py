@@ -7,6 +7,7 @@ from typing import Any
 
 import click
 from click.core import ParameterSource
+from msgspec.structs import replace
 
 from distlab.cli.paths import Typed
 from distlab.cli.program import PASSED, usage
@@ -25,7 +26,7 @@ from distlab.course.assignments.loading import load_course
 from distlab.course.classroom import executors
 from distlab.course.classroom.course import Plan
 from distlab.course.classroom.file_names import readably
-from distlab.course.classroom.regrading.settings import RUNNING
+from distlab.course.classroom.regrading.settings import RUNNING, added_since
 from distlab.course.classroom.seeds import Seeds
 from distlab.course.gradebook.assignment import assignment_of, default_assignment
 from distlab.course.gradebook.intake import found_in, require_sandbox
@@ -155,6 +156,11 @@ def class_(
         assignment = default_assignment(assignment, lab, part)
     request = chosen(lab, part, "", 1, "own", "reference", assignment=assignment)
     selection = Plan(Seeds(), request.labs, request.part, assignment=assignment_of(request))
+    if not (has_course or "lab" in forgotten) and (added := added_since(stored, selection)):
+        selection = replace(selection, omitted=added)
+        screen.say(
+            f"  leaving out {', '.join(added)}, as before; to add what is new, use --forget lab"
+        )
     forgotten |= set(RUNNING) if dry_run else set()  # no program runs
     earlier = ClassResults(out, selection).stored() if out else []
     settings = RunSettings(out, earlier, selection, given, forgotten, student)

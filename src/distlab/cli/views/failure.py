@@ -343,5 +343,6 @@ def _trouble(promise: PromiseResult) -> str:
     assert promise.broken.problem is not None
     problem = promise.broken.problem
     what = problem.text.partition(":")[0] if problem.state is State.CRASHED else ""
-    where = problem.frames[0].function if problem.frames else ""
+    functions = [frame.function for frame in problem.frames]
+    where = next((name for name in functions if name != "<module>"), "".join(functions[:1]))
     return f"{what} in {where}".lstrip() if where else what

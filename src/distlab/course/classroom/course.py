@@ -72,6 +72,8 @@ class Plan(Struct, frozen=True):
     """The assignment that contains the requested parts, if there is one."""
     tries_own_modules: bool = False
     """Whether parts that fail on our modules are graded again on the student's."""
+    omitted: tuple[str, ...] = ()
+    """The parts that were added to the selected labs after the class was first graded."""
 
     @property
     def counted(self) -> tuple[str, ...]:
@@ -86,6 +88,7 @@ class Plan(Struct, frozen=True):
             f"{lab.number}{part.code}": {f"{lab.name}/{module}.py" for module in part.modules}
             for lab in labs
             for part in parts_of(lab, self.part)
+            if f"{lab.number}{part.code}" not in self.omitted
         }
 
     def origin(self, **known: Any) -> Origin:
@@ -101,7 +104,7 @@ class Plan(Struct, frozen=True):
             files=submission.files,
             seed=self.seeds.of(submission.group or submission.name),
             labs=self.labs,
-            part=self.part,
+            part=",".join(self.parts) if self.omitted else self.part,
             prior=self.prior,
             runs=self.runs,
             own_tests=self.own_tests

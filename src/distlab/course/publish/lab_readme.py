@@ -78,7 +78,10 @@ def _readme(
     provided = {file for file in rest if (project / "grading" / name / "given" / file).is_file()}
     if provided:
         lines += ["", "## Provided files", ""]
-        lines += ["Do not edit these files: the grader uses its own copies.", ""]
+        lines += [
+            "The grader uses its own copies of these files, so editing them changes no grade.",
+            "",
+        ]
         lines.append(_listed(sorted(provided)))
     if others := sorted(rest - provided):
         lines += [

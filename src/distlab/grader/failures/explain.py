@@ -132,10 +132,12 @@ class Explainer:
 
     def resumed(self, code: str, broken: Break) -> Break:
         """Explain the failure of the promise ``code`` that :meth:`deferred` returned."""
-        (promise,) = (each for each in self.part.promises if each.code == code)
+        # A step that needs no promise yet reports its crash under a code that the part lacks.
+        promise = next((each for each in self.part.promises if each.code == code), None)
         self.limit_events(broken.event_budget or EVENTS)
         shown = msgspec.structs.replace(broken, deferred=False, event_budget=0)
         if not broken.counterexample:
+            assert promise is not None
             tests = {label(Source.UNIT_TEST, test.name): test for test in promise.unit_tests[::-1]}
             test = tests[broken.found]
             with (

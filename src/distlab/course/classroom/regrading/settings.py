@@ -12,6 +12,7 @@ from typing import Any
 from msgspec import Struct
 from msgspec.structs import replace
 
+from distlab.course.assignments.model import ADDED_LATER
 from distlab.course.classroom.course import Plan
 from distlab.course.classroom.lateness import Lateness
 from distlab.course.errors import UsageError
@@ -81,6 +82,20 @@ class Settings(Struct, frozen=True):
         numbers = set(map(lab_of, self.parts))
         graded = [name for name in lab_names() if str(lab_number(name)) in numbers]
         return () if graded == lab_names() else tuple(graded)
+
+
+def added_since(stored: Sequence[Settings], plan: Plan) -> tuple[str, ...]:
+    """Return the parts that a later release added to labs that the class had whole, unless the plan names them."""
+    graded = {part for one in stored for part in one.parts}
+    whole = {lab_of(part) for one in stored if not one.part for part in one.parts}
+    named = plan.part.upper().split(",")
+    return tuple(
+        part
+        for part in ADDED_LATER
+        if lab_of(part) in whole
+        and part not in graded
+        and {part, part.removeprefix(lab_of(part))}.isdisjoint(named)
+    )
 
 
 def flag(option: str) -> str:
