@@ -115,7 +115,7 @@ def test_a_solution_that_can_be_adapted_to_an_open_part_is_a_warning(
 
     for name in ("grading", "solutions"):
         (tmp_path / name).symlink_to(PROJECT / name)
-    (tmp_path / "course.toml").write_text(text := course_text(*assignments))
+    (tmp_path / "course.toml").write_text(text := course_text(*assignments, late='files = "all"'))
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     assert (run(["course"]), named()) == (PASSED, in_course)
     chosen_edition(parse_course(text), "hw1", "", False, tmp_path / "out", print)

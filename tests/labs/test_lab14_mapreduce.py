@@ -4,14 +4,19 @@ import json
 import subprocess
 import sys
 from collections import Counter
+from datetime import date
+from zoneinfo import ZoneInfo
 
 import pytest
 from msgspec.structs import replace
 
+from distlab.course.assignments.loading import parse_course
 from distlab.course.assignments.model import names_that_select
+from distlab.course.assignments.plan import plan_text
 from distlab.course.classroom.course import Plan
 from distlab.course.classroom.regrading.settings import Settings, added_since
 from distlab.course.classroom.seeds import Seeds
+from distlab.course.publish.adaptable import warnings_for_course
 from distlab.grade.problems import State
 from distlab.grade.runs.perform import judge
 from distlab.grade.solution import load_lab, load_solution, root
@@ -213,3 +218,9 @@ def test_a_crash_in_a_step_without_promises_is_explained(tmp_path):
     edit(project, "mr_worker", ("coordinator.poll(", "coordinator.pol("))
     shown = output_of(project, "grade", "--part=14E", code=1)
     assert "CRASHED AttributeError in work" in shown
+
+
+def test_the_plans_release_has_no_raft_of_ours_to_warn_about():
+    text = plan_text("empty-files", date(2027, 1, 11), ZoneInfo("UTC"))
+    assert not [*warnings_for_course(parse_course(text))]
+    assert [*warnings_for_course(parse_course(f'files = "all"\n{text}'))]

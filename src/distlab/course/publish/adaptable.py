@@ -8,14 +8,21 @@ from __future__ import annotations
 from collections.abc import Collection, Iterator
 
 from distlab.course.assignments.model import ADDED_LATER, Course
-from distlab.grade.project.layout import lab_names, lab_number
+from distlab.course.selection.code import graders_of
+from distlab.grade.project.layout import lab_names, lab_number, root
 from distlab.grade.solution import load_definition
 
 
-def warnings_for_release(course: Course, withheld: Collection[str], through: int) -> Iterator[str]:
-    """Yield the warnings for a release of the labs up to number ``through``."""
+def warnings_for_release(
+    course: Course,
+    withheld: Collection[str],
+    through: int,
+    selection: Collection[str] | None = None,
+) -> Iterator[str]:
+    """Yield the warnings for a release of the labs up to number ``through``, or only of the selected parts."""
+    labs = _released_labs(through, selection)
     for name, owner, sources in _assigned(course):
-        present = [one for one in sources if one not in withheld and _lab_of(one) <= through]
+        present = [one for one in sources if one not in withheld and _lab_of(one) in labs]
         if name in withheld and present:
             yield _warning("This release contains", present, name, owner)
 
@@ -26,10 +33,20 @@ def warnings_for_course(course: Course) -> Iterator[str]:
     for name, owner, sources in _assigned(course):
         position = ids.index(owner)
         withheld = {part for each in course.assignments[position:] for part in each.parts}
-        released = (part for each in course.assignments[: position + 1] for part in each.parts)
-        through = max(map(_lab_of, released))
-        if present := [one for one in sources if one not in withheld and _lab_of(one) <= through]:
+        released = [part for each in course.assignments[: position + 1] for part in each.parts]
+        labs = _released_labs(
+            max(map(_lab_of, released)), None if course.files == "all" else released
+        )
+        if present := [one for one in sources if one not in withheld and _lab_of(one) in labs]:
             yield _warning(f"The release of {owner} can contain", present, name, owner)
+
+
+def _released_labs(through: int, selection: Collection[str] | None) -> Collection[int]:
+    if selection is None:
+        return range(through + 1)
+    numbers = set(map(_lab_of, selection))
+    selected = [name for name in lab_names() if lab_number(name) in numbers]
+    return set(map(lab_number, graders_of(root(), selected)))
 
 
 def _assigned(course: Course) -> Iterator[tuple[str, str, Collection[str]]]:

@@ -63,6 +63,8 @@ def chosen_edition(
             f"  warning   The published solution of {part} has code that also solves some of {other}, which is "
             f"withheld. To keep that code private, publish the solutions of {part} together with those of {other}."
         )
-    for warning in warnings_for_release(course, edition.withheld, max(through, edition.through)):
+    selection = None if through else edition.selection(out)
+    last_lab = max(through, edition.through)
+    for warning in warnings_for_release(course, edition.withheld, last_lab, selection):
         warn(f"  warning   {warning}")
     return edition
