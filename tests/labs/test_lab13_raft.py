@@ -134,6 +134,7 @@ def test_a_missing_rule_is_first_noticed_by_its_step(raft, number, edit):
             ALWAYS_TRUNCATES,
             "shortened the log",
         ),
+        (("log=log", "log=len(log)"), "must list each entry's term"),
         (("role=self.role", "role=3"), "must be one of follower"),
         (("role=self.role", "role=self.rol"), "describe_raft raised AttributeError"),
     ],

@@ -5,6 +5,7 @@ import subprocess
 import sys
 from collections import Counter
 from datetime import date
+from types import SimpleNamespace
 from zoneinfo import ZoneInfo
 
 import pytest
@@ -105,6 +106,12 @@ AVOIDERS = {
             '                (w.run_map if "input" in task else w.run_reduce)(w.Files(store), task)\n',
         ),
     ),
+    "Only workers may read those": (
+        "mr_worker",
+        ('{"finished": finished}', '{"finished": finished, "pairs": pairs}'),
+        ("RETRY_MS = 400", "RETRY_MS = 400\npairs = []"),
+        ("    for reducer, pairs in", "    globals()['pairs'] = shares\n    for reducer, pairs in"),
+    ),
     "alone ran the whole map phase": (
         "mr_worker",
         (
@@ -153,6 +160,7 @@ TEXTS = {
 @pytest.mark.system
 def test_the_live_run_uses_the_users_texts_and_application(tmp_path):
     project = project_with(tmp_path, ["14E"])
+    (project / FOLDER / "sibling.py").touch()
     (project / "texts").mkdir()
     for name, data in TEXTS.items():
         (project / "texts" / name).write_bytes(data)
@@ -160,6 +168,7 @@ def test_the_live_run_uses_the_users_texts_and_application(tmp_path):
         project,
         "mr_app",
         ('(word, "1")', "(word, name)"),
+        ("import re", "import re, sibling"),
         ("str(len(values))", '",".join(sorted(values))'),
     )
     shown = output_of(project, "live", "--lab=14", "--part=E", "--input=texts")
@@ -210,6 +219,12 @@ def test_a_class_that_was_graded_without_the_new_part_keeps_its_total():
     assert Settings.of(kept) == stored[0]
     assert added_since([Settings.of(plan)], plan) == added_since([], plan) == ()
     assert added_since(stored, replace(plan, part="e")) == ()
+    assert added_since([*stored, Settings("", plan.labs, "e", ("14E",))], plan) == ("14E",)
+    assert added_since([Settings("", plan.labs, "a", ("14A",))], plan) == ()
+    listed = Settings("", ("lab2_log", *plan.labs), "2a,14", ("2A", *stored[0].parts))
+    assert added_since([listed], replace(plan, labs=listed.labs, part=listed.part)) == ("14E",)
+    submission = SimpleNamespace(name="ada", group="", files={})
+    assert kept.work(submission).part == "14A,14B,14C,14D"
 
 
 @pytest.mark.system

@@ -33,7 +33,7 @@ def submit(endpoint: str, store: str, texts: dict[str, str], reducers: int) -> z
     files = Files(store)
     for name, text in texts.items():
         files.append(name, text)
-    socket = zmq.Context.instance().socket(zmq.REQ)
+    socket: zmq.Socket[bytes] = zmq.Context.instance().socket(zmq.REQ)
     socket.linger = 0
     socket.connect(endpoint)
     socket.send_json({"inputs": list(texts), "reducers": reducers})

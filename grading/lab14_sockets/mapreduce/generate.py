@@ -40,7 +40,7 @@ def _job(random: Random) -> Call:
 
 def _faults(random: Random, worker: str, only_crashes: bool) -> list[Planned]:
     # Most faults end while a repeated task runs, or soon afterward.
-    length = random.choice([random.randint(100, 2000), *[random.randint(2000, 6000)] * 3]) * MS
+    length = random.randint(*random.choice([(100, 2000), *[(2000, 6000)] * 3, (6000, 9000)])) * MS
     link = random.choice([(worker, "coordinator"), ("coordinator", worker)])
     at = At(random.randrange(5000) * MS)
     kind = "crash" if only_crashes else random.choice(["crash", "pause", "store", "store", "link"])
@@ -61,12 +61,9 @@ def _faults(random: Random, worker: str, only_crashes: bool) -> list[Planned]:
         if random.random() < 0.5 and MAPREDUCE.of(FailStop, worker):
             action = FailStop(worker)
     before_message = Doing(worker, "send", "Frames", random.randint(1, 20))
-    return [
-        random.choice(
-            [
-                (at, action),
-                (before_message, action),
-                after_call(random.randint(1, 3), worker, action),
-            ]
-        )
+    moments: list[Planned] = [
+        (at, action),
+        (before_message, action),
+        after_call(random.randint(1, 3), worker, action),
     ]
+    return [random.choice(moments)]

@@ -31,7 +31,8 @@ def only_workers_compute(run: Run) -> Verdict:
     for event in run.trace.delivered(Frames):
         if event.node == "coordinator" and application.MARK.encode() in b"".join(event.what.frames):
             reason = (
-                "The application's values reached the coordinator. Pass them through the store."
+                f"The coordinator got the application's values from {event.peer}. Only workers may read those, "
+                "but the coordinator may list and rename their files."
             )
             return broken(reason, event.id)
     return kept()
@@ -217,7 +218,7 @@ FINISHED = Situation(
     lambda run: REPLIED.seen(run) and bool(facts(run).inputs),
 )
 MAPPED = Situation(
-    "the workers called mr_app.map for every input",
+    "a worker called mr_app.map for each input, with that input's name first",
     lambda run: all(
         any(call.begin.node in WORKERS for call in facts(run).calls_of("map", name))
         for name in facts(run).inputs

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Mapping
+from collections.abc import Iterable, Mapping
 from enum import Enum
 from functools import lru_cache
 from importlib.util import decode_source
@@ -76,7 +76,7 @@ def _checked(described: object) -> State:
     name = str(role.name if isinstance(role, Enum) else role).lower()
     if name not in ROLES:
         raise BadValue(f"the role in {METHOD} must be one of {', '.join(ROLES)}, not {role!r}")
-    terms = tuple(log)
+    terms = tuple(log) if isinstance(log, Iterable) else (None,)
     if not set(map(type, (term, commit, *terms))) <= {int}:
         raise BadValue(
             f"in {METHOD}, term and commit must be integers, and log must list each entry's term"

@@ -1,12 +1,16 @@
 """Runs part 14E on real sockets, with the user's ``mr_app.py`` and, with ``INPUT``, the user's texts."""
 
 import os
+import sys
 from collections.abc import Sequence
 from pathlib import Path
+from typing import Any
+
+from msgspec.structs import replace
 
 from distlab.check import broken, kept, never
 from distlab.core import SECOND
-from distlab.core.cluster import Cluster
+from distlab.core.cluster import Cluster, Member
 from distlab.faults import Crash, Doing, Fault, Survival
 from distlab.grade.lab import Run, Solution
 from distlab.grade.live import BadInput, Judged, LiveStage
@@ -41,6 +45,7 @@ def stage(solution: Solution, workspace: Path, folder: Path | None = None) -> Li
         "mr_job": GIVEN / "mr_job.py",
     }
     found["client"] = provided(program(HERE / "client.py", main=False), modules)
+    found = {name: _importing_from(application.parent, one) for name, one in found.items()}
     endpoints = ports("coordinator", PORT), ports("store", STORE_PORT)
 
     def judge(run: Run) -> Sequence[Judged]:
@@ -53,7 +58,9 @@ def stage(solution: Solution, workspace: Path, folder: Path | None = None) -> Li
         about=[
             f"three workers run mr_app.py on {len(inputs)} files; plain Python then does the same"
         ],
-        dangers=["worker1 will be killed (SIGKILL) during its first map"],
+        dangers=[
+            "worker1 will be killed (SIGKILL) during its first map, or when the job ends without one"
+        ],
         cluster=on_real_sockets(introduced(Cluster(found))),
         rounds=[
             [("client", Invoke("begin", (*endpoints, inputs)))],
@@ -64,6 +71,13 @@ def stage(solution: Solution, workspace: Path, folder: Path | None = None) -> Li
         keep=lambda run: [os.path.relpath(output)] * output.exists(),
         needs_one_machine=True,
     )
+
+
+def _importing_from(folder: Path, member: Member) -> Member:
+    """The user's application may import the modules next to it."""
+    config: Any = member.config
+    path = os.pathsep.join([*sys.path, str(folder)])
+    return replace(member, config=replace(config, env={"PYTHONPATH": path}))
 
 
 def _inputs(place: Path) -> dict[str, str]:
@@ -78,4 +92,6 @@ def _inputs(place: Path) -> dict[str, str]:
         raise BadInput(
             f"{place} is too large; use at most {MOST_FILES} files and {MOST_MEGABYTES} MB"
         )
+    if odd := [file for file in files if not str(file.resolve()).isprintable()]:
+        raise BadInput(f"the path {str(odd[0])!a} is not valid text; rename the file")
     return {f"in/{file.name}": str(file.resolve()) for file in files}

@@ -157,10 +157,9 @@ def class_(
     request = chosen(lab, part, "", 1, "own", "reference", assignment=assignment)
     selection = Plan(Seeds(), request.labs, request.part, assignment=assignment_of(request))
     if not (has_course or "lab" in forgotten) and (added := added_since(stored, selection)):
+        if selected := ", ".join(name for name in added if name in selection.parts):
+            screen.say(f"  leaving out {selected}, as before; to grade that too, add --forget lab")
         selection = replace(selection, omitted=added)
-        screen.say(
-            f"  leaving out {', '.join(added)}, as before; to add what is new, use --forget lab"
-        )
     forgotten |= set(RUNNING) if dry_run else set()  # no program runs
     earlier = ClassResults(out, selection).stored() if out else []
     settings = RunSettings(out, earlier, selection, given, forgotten, student)

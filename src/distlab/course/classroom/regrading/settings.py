@@ -86,16 +86,15 @@ class Settings(Struct, frozen=True):
 
 def added_since(stored: Sequence[Settings], plan: Plan) -> tuple[str, ...]:
     """Return the parts that a later release added to labs that the class had whole, unless the plan names them."""
-    graded = {part for one in stored for part in one.parts}
-    whole = {lab_of(part) for one in stored if not one.part for part in one.parts}
-    named = plan.part.upper().split(",")
-    return tuple(
+    same = [one for one in stored if (one.labs, one.part) == (plan.labs, plan.part)]
+    lacking = {
         part
-        for part in ADDED_LATER
-        if lab_of(part) in whole
-        and part not in graded
-        and {part, part.removeprefix(lab_of(part))}.isdisjoint(named)
-    )
+        for one in same or stored
+        for part in ADDED_LATER.keys() - one.parts
+        if lab_of(part) in (one.part.split(",") if one.part else map(lab_of, one.parts))
+    }
+    named = plan.part.upper().split(",")
+    return tuple(p for p in sorted(lacking) if {p, p.removeprefix(lab_of(p))}.isdisjoint(named))
 
 
 def flag(option: str) -> str:
