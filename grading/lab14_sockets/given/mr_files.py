@@ -12,7 +12,7 @@ class Files:
     def __init__(self, store: str) -> None:
         self._lock = threading.Lock()
         self._socket: zmq.Socket[bytes] = zmq.Context.instance().socket(zmq.REQ)
-        self._socket.linger = 0
+        self._socket.setsockopt(zmq.LINGER, 0)
         self._socket.connect(store)
 
     def read(self, name: str) -> str:
