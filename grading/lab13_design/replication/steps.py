@@ -167,7 +167,7 @@ STEPS = (
         checks=["all servers lose power", elections.remembers_votes],
     ),
     step(
-        "A server that hears nobody gives way",
+        "A leader that gets no replies steps down",
         "step-check-quorum",
         checks=[
             schedule(

@@ -18,7 +18,7 @@ def after_call(number: int, worker: str, action: AnyAction) -> Planned:
     return Doing(worker, "send", "Datagram", 2 * number), action
 
 
-CALM = (
+FAULT_FREE = (
     schedule("no faults", "Three workers share three maps, and then three reduces.", job(EVEN, 3)),
     schedule(
         "an uneven job",
@@ -84,7 +84,7 @@ DEAD_OR_LATE = (
 LOSSES = tuple(
     schedule(
         f"{'the coordinator loses' if is_outward else 'each worker loses'} message {number}",
-        "The connection breaks, and neither side is told. There are more tasks than workers.",
+        "The connection breaks, and neither side is notified. There are more tasks than workers.",
         job([*EVEN, "ant", "gnu bee"], 4),
         *(
             (
@@ -100,7 +100,7 @@ LOSSES = tuple(
 
 SCHEDULES = (
     schedule("an empty job", "It has no tasks.", job([], 0)),
-    *CALM,
+    *FAULT_FREE,
     *DEAD_OR_LATE,
     *LOSSES,
 )
@@ -122,8 +122,8 @@ STEPS = (
         needs=[MAPPED],
         not_yet=["SK-S8", "SK-S9", "SK-C4", "SK-L5"],
     ),
-    Step("A whole job runs in parallel", "step-reduce", checks=CALM, not_yet=["SK-S9"]),
-    Step("A file appears whole", "step-rename", checks=CALM),
+    Step("A whole job runs in parallel", "step-reduce", checks=FAULT_FREE, not_yet=["SK-S9"]),
+    Step("A file appears whole", "step-rename", checks=FAULT_FREE),
     Step("Dead and late workers", "step-timeout", checks=DEAD_OR_LATE),
     Step("Lost messages", "step-retry", checks=LOSSES),
 )

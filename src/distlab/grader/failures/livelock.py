@@ -57,7 +57,7 @@ def described(rounds: Sequence[Event], *, has_classes: bool) -> str:
 
 
 def ending_after(part: Part, step: Event) -> Part:
-    """Return the part with runs that end soon after this step, even if their time stands still."""
+    """Return the part with runs that end soon after this step, even if no time passes in them."""
     build = part.cluster
     assert build is not None
 
