@@ -41,5 +41,7 @@ def expectation(scenario: Scenario, key: str) -> Any:
 
 def _checksum(scenario: Scenario) -> int:
     shape = {k: v for k, v in scenario.shape.items() if k not in (SIGNATURE, FINAL_SIGNATURE)}
-    whole = [scenario.calls, scenario.plan, scenario.noise, shape]
+    # Loading a saved run may select its model, which is no change to the scenario.
+    noise = msgspec.structs.replace(scenario.noise, earlier_model=msgspec.UNSET)
+    whole = [scenario.calls, scenario.plan, noise, shape]
     return zlib.crc32(msgspec.json.encode(whole, order="sorted"))

@@ -18,6 +18,7 @@ from distlab.atomic_files import write_atomically
 from distlab.core.errors import DistlabError, ScenarioError
 from distlab.grade.project.layout import PROTOCOL, NoSuchThing, root, root_of_own_tests
 from distlab.grade.scenario import Scenario
+from distlab.grade.solution import load_definition
 from distlab.grader.reports.result import FORMAT
 
 _RUNS = ".distlab/runs"
@@ -129,9 +130,18 @@ def load(name: str) -> Counterexample:
         raise DamagedCounterexample(
             f"{path} has format {found.format}, and this release reads {FORMAT}; {advice}"
         )
-    if found.release.startswith(_EARLIER_MODEL):
+    if found.release.startswith(_EARLIER_MODEL) and _may_run_programs(found):
         return replace(found, scenario=with_model(found.scenario, True))
     return found
+
+
+def _may_run_programs(saved: Counterexample) -> bool:
+    """A run of nodes must stay as it is, because some judges compare its noise with the default."""
+    try:
+        part = load_definition(saved.lab).part(saved.part)
+    except (NoSuchThing, KeyError):  # it belongs to a test of the user's own protocol
+        return True
+    return part.has_scripts or part.accepts_script
 
 
 def with_model(scenario: Scenario, is_earlier: bool | msgspec.UnsetType) -> Scenario:
