@@ -43,9 +43,9 @@ def test_a_leader_that_can_only_send_must_step_down(lab, part, monkeypatch):
     search = DeepSearch(lab, part, solution, 1)
     for _ in range(400):
         search.extend_once()
-        if search._found:
+        if search._ungraded:
             break
-    assert [code for code, _ in search._found] == ["DP-L2"]
+    assert [code for code, _ in search._ungraded] == ["DP-L2"]
 
 
 def test_a_server_that_uses_the_shared_store_earns_nothing(lab, part, monkeypatch):
