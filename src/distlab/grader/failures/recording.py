@@ -23,7 +23,7 @@ from distlab.grade.limits.cpu_limit import RUN_LIMIT
 from distlab.grade.runs.perform import ENOUGH_EVENTS, Performance, frame_at, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.failures import livelock
+from distlab.grader.failures.cause import livelock
 from distlab.grader.failures.counterexample import trace_file
 from distlab.grader.failures.own_errors import described, note_error
 from distlab.grader.reports.result import State

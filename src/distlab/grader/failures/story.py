@@ -20,8 +20,8 @@ from distlab.grade.project.scripts import SCRIPT
 from distlab.grade.runs.perform import judge
 from distlab.grade.scenario import ONE_NODE, Scenario
 from distlab.grade.solution import Solution
+from distlab.grader.failures.cause.livelock import ending_after
 from distlab.grader.failures.failure_location import last_news, troubled_by
-from distlab.grader.failures.livelock import ending_after
 from distlab.grader.failures.own_errors import attempting
 from distlab.grader.failures.recording import Recording
 from distlab.grader.failures.story_captions import Captions
