@@ -11,6 +11,7 @@ from distlab.course.publish.skeleton import Style, derive
 from distlab.course.teaching.steps import Stub, stubs_of, unwritten_functions
 from distlab.grade.project.layout import lab_names, lab_number, root, solutions_folder
 from distlab.grade.project.markers import blocks
+from distlab.grade.solution import load_definition
 from distlab.grader.reports.result import PartResult
 
 STUBS = [stub for lab in lab_names() for stub in stubs_of(lab)]
@@ -36,7 +37,9 @@ def test_the_steps_of_a_part_name_exactly_its_stubs(lab, part, tmp_path):
 
 
 def test_only_a_guided_skeleton_points_to_its_steps():
-    for lab, module in {(stub.lab, stub.module) for stub in STUBS}:
+    # A free design begins with an almost empty file, whose functions its steps do not follow.
+    guided = (one for one in STUBS if not load_definition(one.lab).part(one.part).has_free_design)
+    for lab, module in {(stub.lab, stub.module) for stub in guided}:
         source = (solutions_folder(lab) / "reference" / f"{module}.py").read_text()
         assert "make hint" in derive(source), module
         assert "make hint" not in derive(source, style=Style.BARE), module

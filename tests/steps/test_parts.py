@@ -17,6 +17,8 @@ IN_EARLIER_RUNS = {
     "persistence.copy_state",
 }
 """Once their steps are done, the earlier steps' checks go through these functions too."""
+MAY_DO_NOTHING = {"worker.Worker.on_gone"}
+"""A correct design may leave what these functions handle to a timeout."""
 pytestmark = [pytest.mark.parametrize("name", parts_with_steps()), pytest.mark.timeout(900)]
 
 
@@ -64,7 +66,7 @@ def test_a_broken_function_fails_its_step_and_no_earlier_one(tmp_path, name, bod
         new = set(step.writes) - student.written
         student.extend_through(number)
         student.write_steps(number)
-        for function in sorted(new):
+        for function in sorted(new - MAY_DO_NOTHING if body == "return None" else new):
             found = first_open(student.check(number, mistakes={function: body}))
             assert found, function
             assert found.failure, function
