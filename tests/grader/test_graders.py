@@ -165,6 +165,6 @@ def test_each_promise_of_each_part_has_a_bug_that_breaks_it(name: str) -> None:
         (part.code, p.code)
         for part in lab.parts
         for p in part.promises
-        if p.title != own_invariants.TITLE
+        if p is not own_invariants.invariants_promise(part.promises)
     }
     assert promises == {(mutant.part, mutant.breaks) for mutant in lab.mutants()}
