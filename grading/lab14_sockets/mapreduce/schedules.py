@@ -98,11 +98,23 @@ LOSSES = tuple(
     for is_outward, number in ((False, 1), (False, 2), (False, 3), (True, 1), (True, 2))
 )
 
+HELD = tuple(
+    schedule(
+        f"request {number} to the store is held back",
+        "This stops a worker at one exact point of its tasks, until the others have ended the job.",
+        job(EVEN, 3),
+        (Nth("worker1", "store", number, "Frames"), Delay(7 * SECOND)),
+        heal_at=10 * SECOND,
+    )
+    for number in range(1, 17)
+)
+
 SCHEDULES = (
     schedule("an empty job", "It has no tasks.", job([], 0)),
     *FAULT_FREE,
     *DEAD_OR_LATE,
     *LOSSES,
+    *HELD,
 )
 
 STEPS = (
