@@ -151,7 +151,7 @@ def test_editing_the_provided_files_changes_no_points(tmp_path, options):
 
 
 TEXTS = {
-    "wide.txt": "Ünï cödé\r\nthe end\r\n".encode("utf-16"),
+    "wide.txt": "Ünï co\u0308dé\r\nthe end\r\n".encode("utf-16"),
     "old.txt": "the cödé".encode("cp1252"),
     "empty": b"",
 }

@@ -6,6 +6,7 @@ python mr_job.py tcp://127.0.0.1:5550 tcp://127.0.0.1:5552 book1.txt book2.txt
 import argparse
 import codecs
 import sys
+import unicodedata
 from collections import defaultdict
 from itertools import zip_longest
 from pathlib import Path
@@ -25,6 +26,7 @@ def text_of(file: Path) -> str:
         text = data.decode("utf-16" if is_wide else "utf-8-sig")
     except UnicodeDecodeError:
         text = data.decode("cp1252", errors="replace")
+    text = unicodedata.normalize("NFC", text)  # or a separate accent would split its word
     return text.replace("\r\n", "\n").replace("\r", "\n")
 
 
@@ -89,7 +91,8 @@ def main() -> int:
     print("Waiting for the coordinator's reply...", file=sys.stderr)
     run(arguments.endpoint, arguments.store, texts, REDUCERS)
     lines, difference = collect(arguments.store, texts, REDUCERS)
-    print(*lines, sep="\n")
+    sys.stdout.buffer.write("".join(f"{line}\n" for line in lines).encode())
+    sys.stdout.flush()
     print(difference or f"All {len(lines):,} lines equal plain Python's.", file=sys.stderr)
     return 1 if difference else 0
 
