@@ -199,10 +199,10 @@ while True:
 def test_a_slow_sync_blocks_only_its_thread_until_it_has_finished(tmp_path, flags, save):
     cluster = cluster_of(tmp_path, a=LISTENS, b=BEATS.format(flags, save))
     output = output_of(cluster, (At(MS), SlowDisk("b", SECOND, 300)), until=SECOND)
-    heard = [(line.split()[0], float(line.split()[1])) for line in output]
-    beats = [at for what, at in heard if what == "beat"]
+    received = [(line.split()[0], float(line.split()[1])) for line in output]
+    beats = [at for what, at in received if what == "beat"]
     assert beats == pytest.approx([0.05 * n for n in range(20)], abs=0.005)
-    assert [at for what, at in heard if what == "saved"] == pytest.approx([0.81], abs=0.005)
+    assert [at for what, at in received if what == "saved"] == pytest.approx([0.81], abs=0.005)
 
 
 def test_a_run_that_only_the_earlier_model_allowed_does_not_fail_a_test_forever(

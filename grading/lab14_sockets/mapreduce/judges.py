@@ -212,10 +212,9 @@ def replaces_a_dead_worker(run: Run) -> Verdict:
     return kept()
 
 
-REPLIED = Situation("the coordinator replied", lambda run: facts(run).reply is not None)
 FINISHED = Situation(
     "the coordinator replied to a job with inputs",
-    lambda run: REPLIED.seen(run) and bool(facts(run).inputs),
+    lambda run: facts(run).reply is not None and bool(facts(run).inputs),
 )
 MAPPED = Situation(
     "a worker called mr_app.map for each input, with that input's name first",

@@ -155,7 +155,7 @@ class ProgramNarrator(DesignNarrator):
             for node, crash in self._half_open().items():
                 return (
                     f"{node} still has a connection from before {crash.node}'s power failure "
-                    f"at {crash.time // MS} ms, and has not been told."
+                    f"at {crash.time // MS} ms, and has not been notified."
                 )
         return ""
 

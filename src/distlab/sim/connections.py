@@ -5,7 +5,7 @@ it restores their order, discards copies, and retries across a partition. A segm
 because that is the only way in which TCP loses data. A lost handshake is only sent again.
 
 It also acts for the kernel of a process that has crashed. After ``kill -9``, the kernel closes each connection behind
-the data that has left, or resets it if data is unread. After a power failure, nobody is told (:mod:`.ends`).
+the data that has left, or resets it if data is unread. After a power failure, the peers receive nothing (:mod:`.ends`).
 """
 
 from __future__ import annotations

@@ -31,7 +31,7 @@ class Heartbeats:
         timeout: int = options[zmq.HEARTBEAT_TIMEOUT]
         self._timeout = self._interval if timeout == -1 else timeout
         self._ttl: int = options[zmq.HEARTBEAT_TTL] // _TTL_UNIT * _TTL_UNIT
-        self.heard = 0
+        self.received = 0
         """The number of messages from the peer. Any one cancels the timeouts that are running."""
         if self._interval > 0 and not machine.is_earlier_model:
             machine.after(self._interval * MS, self._ping)
@@ -51,8 +51,8 @@ class Heartbeats:
 
     def _expect_message(self, milliseconds: int) -> None:
         if milliseconds > 0:
-            self._machine.after(milliseconds * MS, partial(self._check, self.heard))
+            self._machine.after(milliseconds * MS, partial(self._check, self.received))
 
-    def _check(self, heard: int) -> None:
-        if heard == self.heard and self._connection.is_open:
+    def _check(self, received: int) -> None:
+        if received == self.received and self._connection.is_open:
             self._expire()

@@ -94,7 +94,7 @@ def late_votes(attack: Attack) -> None:
 
 
 def overtake(attack: Attack) -> None:
-    """Let a candidate's votes arrive just after it has heard of a rival's later term. No call has time to expire."""
+    """Let a candidate's votes arrive just after it has received a rival's later term. No call has time to expire."""
     control, (candidate, rival, *voters) = take_control(attack)
     handling = attack.profile.handling
     make_impatient(control, [candidate, rival])

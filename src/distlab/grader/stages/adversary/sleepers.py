@@ -41,7 +41,7 @@ class Plot(NamedTuple):
     """The duration of the stall. A voter must wake before the candidate gives up, and a follower after a retry."""
     has_rival: bool = False
     is_informed: bool = True
-    """Whether the victim follows the rival when its thread wakes. Otherwise, it has only heard the rival campaign."""
+    """Whether the victim follows the rival when its thread wakes. Otherwise, it has only seen the rival's campaign."""
     returns: bool = False
     """Whether the victim replaces the rival again, so that its role is the same, but not its term."""
 
