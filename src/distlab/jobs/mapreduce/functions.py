@@ -21,6 +21,7 @@ from distlab.jobs.mapreduce.splits import Segment
 from distlab.jobs.mapreduce.variables import has_variables
 
 _NOT_PAIRS = frozenset((type(None), str, bytes, tuple, dict))
+_LENGTH_BYTES = 8
 
 
 class FunctionProgram(Program):
@@ -72,7 +73,7 @@ class FunctionProgram(Program):
         encoded: dict[bytes, bytes] = defaultdict(bytes)
         for key, values in groups.items():
             try:
-                encoded[self.sort_key(key)] += pickle.dumps((key, self.combined(key, values)), 5)
+                encoded[self.sort_key(key)] += _pickled((key, self.combined(key, values)))
             except (Exception, SystemExit) as error:
                 raise _failure(error, key, values) from None
         return encoded
@@ -92,12 +93,15 @@ def _failure(error: BaseException, key: Any, values: list[Any]) -> JobFailed:
     return failure_in_job(error, None, [f"key: {shown(key)}", f"values: {shown(values)}"])
 
 
+def _pickled(value: Any) -> bytes:
+    """Put the length first, because ``pickle.load`` on a file takes several times as long as ``pickle.loads``."""
+    data = pickle.dumps(value, 5)
+    return len(data).to_bytes(_LENGTH_BYTES) + data
+
+
 def _unpickled(file: BinaryIO) -> Iterator[Any]:
-    while True:
-        try:
-            yield pickle.load(file)
-        except EOFError:
-            return
+    while length := file.read(_LENGTH_BYTES):
+        yield pickle.loads(file.read(int.from_bytes(length)))
 
 
 class PlainProgram(FunctionProgram):

@@ -43,8 +43,7 @@ class Settings(Struct, frozen=True):
     """The number of segments in all map tasks."""
 
     def temporary_file(self) -> BinaryIO:
-        # pickle.load copies the file's whole buffer for each value, so the default size would be slow.
-        return cast(BinaryIO, tempfile.TemporaryFile(dir=self.work, buffering=4096))
+        return cast(BinaryIO, tempfile.TemporaryFile(dir=self.work))
 
 
 class Program(ABC):
