@@ -19,7 +19,7 @@ from distlab.grade.schedules import power_cut, scenario
 from distlab.grade.solution import load_lab, load_solution
 from distlab.grader.engine.grading import Grading
 from distlab.grader.engine.replay import replay
-from distlab.grader.failures.cause import locator
+from distlab.grader.failures.cause import experiments, locator, measurements
 from distlab.grader.failures.cause.coverage import Coverage
 from distlab.grader.failures.counterexample import load, trace_file
 from distlab.grader.failures.explain import Explainer, Found
@@ -176,7 +176,7 @@ def test_without_experiments_only_the_handler_is_named(grade, tmp_path, monkeypa
 
 
 def test_a_handler_that_is_the_same_as_ours_is_not_named(grade, monkeypatch):
-    monkeypatch.setattr(locator, "TRIAL_EVENTS", 0)
+    monkeypatch.setattr(experiments, "TRIAL_EVENTS", 0)
     source = toygrader.reference().replace('"wal", Put)]', '"wal", Put)][1:]')
     assert "on_put" not in [function for _, function in shown(grade(source))]
 
@@ -248,21 +248,23 @@ def test_the_last_of_many_functions_is_found_within_the_budget(locate, tmp_path,
         return source.replace("        self.send(", f"{calls}        self.send(") + helpers
 
     (tmp_path / "grading/lab9_toy/reference/keeper.py").write_text(with_helpers(KEEPER, "pass"))
-    monkeypatch.setattr(locator, "TRIAL_EVENTS", 16 * (locator.FORK_COST + locator.RUN_COST))
-    monkeypatch.setattr(locator, "EVENTS_IN_FILE", 0)
+    monkeypatch.setattr(
+        experiments, "TRIAL_EVENTS", 16 * (experiments.FORK_COST + measurements.RUN_COST)
+    )
+    monkeypatch.setattr(experiments, "EVENTS_IN_FILE", 0)
     monkeypatch.setattr(locator.Locator, "_ranked", by_name)
     cause = locate(with_helpers(NO_SYNC, "return"), POWER_CUT)
     assert [place.function for place in cause.places] == ["write"]
 
 
 def test_a_file_that_cures_the_run_gets_more_budget(locate, monkeypatch):
-    monkeypatch.setattr(locator, "TRIAL_EVENTS", 1)
+    monkeypatch.setattr(experiments, "TRIAL_EVENTS", 1)
     assert [place.function for place in locate(NO_SYNC, POWER_CUT).places] == ["write"]
 
 
 def by_name(self, *_):
     different = (
-        f for f, text in self._coverage.sources.items() if text != self._reference.source(f)
+        f for f, text in self._tests.coverage.sources.items() if text != self._reference.source(f)
     )
     return sorted(different, key=lambda function: function.name)
 
