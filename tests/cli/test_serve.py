@@ -132,3 +132,12 @@ def test_an_unusable_file_is_explained(tmp_path, name):
     assert advice in said
     assert "ipc://" not in said
     assert "src/distlab" not in said
+
+
+def test_ctrl_c_during_a_finalizer_is_not_lost(tmp_path):
+    (tmp_path / "slow.py").write_text(
+        "import signal, time, weakref\n"
+        "weakref.finalize(set(), signal.raise_signal, signal.SIGINT)\n"
+        "time.sleep(20)\n"
+    )
+    assert "Traceback" not in refusal("slow.py", INTERRUPTED)

@@ -14,7 +14,7 @@ def main() -> int:
     # Importing a command creates no garbage, but with the default threshold it triggers dozens of collections.
     gc.set_threshold(20_000)
     try:
-        from distlab.cli.program import run
+        from distlab.cli.program import keep_interrupts, run
     except ModuleNotFoundError as error:
         if (error.name or "").startswith("distlab"):
             raise
@@ -23,6 +23,7 @@ def main() -> int:
         )
         return 3  # distlab.cli.program.SETUP, which cannot be imported
 
+    keep_interrupts()
     code = run()
     gc.freeze()  # at exit, Python would otherwise search all modules for garbage several times
     return code

@@ -15,6 +15,7 @@ import keyword
 import os
 import signal
 import sys
+import threading
 import traceback
 from collections.abc import Sequence
 from pathlib import Path
@@ -171,6 +172,22 @@ def run(arguments: Sequence[str] | None = None) -> int:
         except BrokenPipeError:
             return _reader_has_gone()
     return code if isinstance(code, int) else PASSED
+
+
+def keep_interrupts() -> None:
+    """Repeat a Ctrl-C that arrives during a finalizer, where Python would only print it. Each import ends with one."""
+    process, print_error = os.getpid(), sys.unraisablehook
+
+    def hook(ignored: sys.UnraisableHookArgs) -> None:
+        if ignored.exc_type is not KeyboardInterrupt or os.getpid() != process:
+            print_error(ignored)
+            return
+        # Without a delay, the signal would interrupt this hook, where it is ignored too. SIGINT may be disabled.
+        timer = threading.Timer(0.05, signal.pthread_kill, (threading.get_ident(), signal.SIGTERM))
+        timer.daemon = True
+        timer.start()
+
+    sys.unraisablehook = hook
 
 
 def _failed(error: BaseException) -> int:
