@@ -74,7 +74,7 @@ def _is_gone(state: SocketState) -> bool:
 
 @models(zmq.backend.Frame, "Frame")
 class Frame(array):  # type: ignore[type-arg]
-    """An array, because before Python 3.12 a class can be a buffer only by inheritance."""
+    """An array, because a real frame is a buffer too."""
 
     more = False
     tracker = None
