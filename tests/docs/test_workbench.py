@@ -272,7 +272,7 @@ def test_a_scene_shows_the_progress_of_its_download(tab, browser):
     progress = re.findall(r"Downloading Python: (\d+) of (\d+) MB", str(page.evaluate("statuses")))
     assert len(set(progress)) > 1
     assert all(int(received) <= int(total) for received, total in progress)
-    assert not page.is_visible("#loading")
+    page.wait_for_selector("#loading", state="hidden", timeout=PATIENCE)
     page.close()
 
 
