@@ -20,7 +20,7 @@ from distlab.check import History, Verdict, broken, kept
 from distlab.core import MS, SECOND, Address, Finished, Operation
 from distlab.core.cluster import Cluster, Member
 from distlab.faults import Crash, Doing, Fault, KillJob, Noise, Survival
-from distlab.grade.lab import Promise, Run
+from distlab.grade.lab import Run
 from distlab.grade.live import LIMIT, Judged, LiveStage, killed, stopped
 from distlab.grade.live_progress import sends
 from distlab.grade.runs.earlier_labs import load_beside
@@ -211,9 +211,8 @@ def judged(run: Run, specs: Sequence[Any], shown: Mapping[str, Path]) -> list[Ju
 
     run.notes["answers"] = {spec.name: files.alone(spec, shown) for spec in specs}
     run = structs.replace(run, history=without_the_dead(run))
-    promises: dict[str, Promise] = {}
-    for promise in (*LAB.part("A").promises, *LAB.part("E1").promises):
-        promises.setdefault(promise.code, promise)
+    # Where both parts have a promise, 3E1's counts, because 3A's judge may assume one RM that never fails.
+    promises = {each.code: each for each in (*LAB.part("A").promises, *LAB.part("E1").promises)}
     first = {promise.code: promise for part in LAB_1.parts for promise in part.promises}
     return [
         Judged(promises["SC-L1"], every_job_ended(run, specs)),
