@@ -132,9 +132,10 @@ def test_the_commands_on_its_pages_are_valid_without_make(course):
 def test_the_commands_that_a_failure_report_suggests_work(distlab, course):
     assert "to do" in distlab(course / "labs", "grade --lab 0 --part a", FAILED)
     report = distlab(course, "grade --lab 0 --promise RPC-S3 --solution mutant:no-table", FAILED)
-    suggested = dict(re.findall(r"^  \w+ +distlab (\w+) (.*?)(?:  |$)", report, re.MULTILINE))
+    suggested = dict(re.findall(r"  distlab (\w+) (.*?)(?=  |$)", report, re.MULTILINE))
     assert "still broken" in distlab(course, f"replay {suggested['replay']}", FAILED)
-    assert ".html" in distlab(course, f"show {suggested['show']}")
+    # play runs until Ctrl-C, and show takes the same ID.
+    assert ".html" in distlab(course, f"show {suggested['play']}")
     assert "RPC-S3" in distlab(course, f"hint {suggested['hint']}")
 
 

@@ -8,6 +8,7 @@ from distlab.cli.workbench import opened
 from tests.interpreter import run_python
 
 WITHOUT = """
+import subprocess  # pdb needs it, and in a browser it does without _posixsubprocess
 import sys
 for name in ("resource", "fcntl", "termios", "_multiprocessing", "_posixsubprocess", "zmq"):
     sys.modules[name] = None
