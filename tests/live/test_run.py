@@ -104,6 +104,16 @@ def test_kill_9_loses_memory_but_preserves_the_disk(proxied: bool) -> None:
     assert (crash.node, crash.incarnation) == ("store", 0)
 
 
+def test_a_node_that_is_killed_while_it_starts_is_restarted():
+    with Live(COUNTER) as live:
+        live.kill("counter")
+        assert live.wait(lambda: not live.is_up("counter"))
+        live.start("counter")
+        live.kill("counter")
+        live.start_after("counter", 10 * MS)
+        assert live.wait(lambda: live.incarnation("counter") == 2 and live.is_up("counter"), MINUTE)
+
+
 def test_a_run_over_an_old_folder_finds_what_was_written_and_new_incarnations(
     tmp_path: Path,
 ) -> None:

@@ -298,10 +298,13 @@ class Live:
     def start_after(self, address: str, duration: int) -> None:
         """Restart a node that is down or being killed after ``duration`` microseconds, unless it is started earlier."""
         slot, supervisor = self._seat(address), self._supervisor
-        crashed = slot.incarnation
-        supervisor.post(
-            lambda: supervisor.after(duration, lambda: supervisor.restart(slot, crashed))
-        )
+
+        def set_alarm() -> None:
+            # Only the supervisor's thread knows which incarnation was killed, because it may just have started one.
+            crashed = slot.incarnation
+            supervisor.after(duration, lambda: supervisor.restart(slot, crashed))
+
+        supervisor.post(set_alarm)
 
     def pause(self, address: str, duration: int) -> None:
         """Pause a node with SIGSTOP, and resume it after ``duration`` microseconds."""
