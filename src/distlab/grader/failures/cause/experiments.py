@@ -199,9 +199,9 @@ class Experiments:
 
     def _controls(self, failing: Scenario) -> list[Scenario]:
         """Return the failing scenario without its faults if that passes, or else the busiest passing samples."""
-        calm = replace(failing.with_faults(()), noise=QUIET)
-        if not self._tests.measure(calm).result.broken:
-            return [calm]
+        fault_free = replace(failing.with_faults(()), noise=QUIET)
+        if not self._tests.measure(fault_free).result.broken:
+            return [fault_free]
         passing = (each.test for each in self._tests.measured if not each.result.broken)
         samples = [test for test in passing if isinstance(test, Scenario)]
         samples.sort(key=lambda each: len(each.calls) * len(each.plan.faults))
