@@ -300,6 +300,13 @@ def test_excessive_printing_is_reported_with_its_line(tmp_path: Path) -> None:
     assert result.broken.problem.frames[-1].code == "print('x' * 100_000_000)"
 
 
+def test_the_short_limit_of_a_repeated_run_does_not_turn_printing_into_a_hang(tmp_path):
+    no_time = "from distlab.grader.failures import explain\nexplain.RETRY_LIMIT = 0.01"
+    line = "sum(range(20_000_000)); print('x' * 100_000_000)"
+    result = outcome(tmp_path, with_line(line, top=no_time))
+    assert "printed more than 64 MB" in result.broken.reason
+
+
 def test_reading_the_keyboard_does_not_hang(tmp_path: Path) -> None:
     result = outcome(tmp_path, with_line("input('name? ')"))
     assert result.state is State.CRASHED

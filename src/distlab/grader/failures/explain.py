@@ -201,8 +201,11 @@ class Explainer:
         else:
             smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
         recording = record(self.part, self.solution, smallest, limit)
+        repeated = located(recording.performance) or problem
+        # The shorter limit can end the run before its problem occurs. That does not make the problem a hang.
+        is_cut_short = repeated.kind == Stuck.__name__ and problem.kind != Stuck.__name__
         problem = with_last_answer(
-            located(recording.performance) or problem,
+            problem if is_cut_short else repeated,
             self.solution,
             lambda other: perform(self.part, other, smallest, limit=limit),
         )
