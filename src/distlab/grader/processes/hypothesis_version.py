@@ -6,7 +6,7 @@ from functools import cache
 
 from distlab.grade.project.commands import install_command
 
-LOCKED = "6.179.0"
+LOCKED = "6.187.2"
 """The version in the lock files, which the dependency group ``grading`` in ``pyproject.toml`` selects."""
 
 
