@@ -305,6 +305,7 @@ def test_the_short_limit_of_a_repeated_run_does_not_turn_printing_into_a_hang(tm
     line = "sum(range(20_000_000)); print('x' * 100_000_000)"
     result = outcome(tmp_path, with_line(line, top=no_time))
     assert "printed more than 64 MB" in result.broken.reason
+    assert not result.broken.unexplained
 
 
 def test_reading_the_keyboard_does_not_hang(tmp_path: Path) -> None:

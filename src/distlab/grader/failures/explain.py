@@ -15,7 +15,7 @@ import msgspec
 from msgspec import Struct
 
 from distlab.check import Verdict
-from distlab.core.errors import HarnessBug
+from distlab.core.errors import EndlessPrints, HarnessBug
 from distlab.grade.lab import Lab, Part, Promise, UnitTest
 from distlab.grade.limits.cpu_limit import BUSY_LIMIT, RETRY_LIMIT, RUN_LIMIT, Stuck
 from distlab.grade.rules.own_invariants import watching
@@ -186,6 +186,9 @@ class Explainer:
         if problem.state is State.STUCK:
             # A hung handler, which has stack frames, shows up quickly. A livelock takes longer to detect.
             budget, limit = 16, RETRY_LIMIT if problem.frames else BUSY_LIMIT
+            if problem.kind == EndlessPrints.__name__:
+                # A shorter limit could expire during the printing, which would look like a hang.
+                budget, limit = 4, RUN_LIMIT
             if self.solution.is_sandboxed:  # each hung run needs a new sandbox process
                 budget = 4
 
@@ -201,11 +204,8 @@ class Explainer:
         else:
             smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
         recording = record(self.part, self.solution, smallest, limit)
-        repeated = located(recording.performance) or problem
-        # The shorter limit can end the run before its problem occurs. That does not make the problem a hang.
-        is_cut_short = repeated.kind == Stuck.__name__ and problem.kind != Stuck.__name__
         problem = with_last_answer(
-            problem if is_cut_short else repeated,
+            located(recording.performance) or problem,
             self.solution,
             lambda other: perform(self.part, other, smallest, limit=limit),
         )
