@@ -142,7 +142,7 @@ def refusal(tmp_path, monkeypatch, capsys):
     Project(tmp_path)
     monkeypatch.setenv("DISTLAB_ROOT", str(tmp_path))
     monkeypatch.chdir(tmp_path)
-    monkeypatch.setattr("distlab.cli.student.live.prepare_machine", lambda: None)
+    monkeypatch.setattr("distlab.cli.student.live.prepare_machine", lambda lab: None)
     monkeypatch.setattr(
         "distlab.cli.student.live.KeptLab.run", lambda *_, **__: pytest.fail("started")
     )

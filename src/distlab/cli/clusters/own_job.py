@@ -5,7 +5,7 @@ A job takes these steps. Module names are relative to ``distlab``.
 1. Find the input. ``cli.clusters.own_job`` reads the lab's ``System.jobs``. ``jobs.named_inputs`` and ``jobs.finding``
    list the files, and ``jobs.stored_inputs`` restores an interrupted job's list.
 2. Load the solution. A module of ``labs`` can come from three directories: the lab's ``given`` in ``grading/``, the
-   student's ``labs/``, or, for an unwritten part, the reference in ``solutions/``. ``cli.clusters.job_nodes`` loads it
+   student's ``labs/``, or, for an unwritten part, the reference in ``solutions/``. ``cli.clusters.preloading`` loads it
    in the nodes' fork server too. ``cli.clusters.doubts`` names the student's parts that have not passed.
 3. Import the job. ``jobs.job_file`` records the digests of its files. Every process imports them again, and refuses
    changed code.
@@ -37,7 +37,7 @@ from distlab.cli.clusters.job_failures import (
     report_failure,
     report_full_disk,
 )
-from distlab.cli.clusters.job_nodes import preloading
+from distlab.cli.clusters.preloading import preloading
 from distlab.cli.clusters.preparation import why_not
 from distlab.cli.clusters.screens import Head, painter
 from distlab.cli.clusters.surroundings import status_page

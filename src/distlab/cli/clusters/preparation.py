@@ -9,24 +9,25 @@ import traceback
 from collections.abc import Iterator
 from pathlib import Path
 
+from distlab.cli.clusters.preloading import preload_definition
 from distlab.cli.program import MORE_FILES, NotReady
 from distlab.core import source
 from distlab.core.errors import StudentError, headline
 from distlab.grade.lab import Lab
 from distlab.grade.project.layout import root
 from distlab.live.system.file_locks import exclusive
-from distlab.live.system.forkserver import fork_server
 from distlab.live.system.private_folders import keeps_permissions, stand_in_for
 from distlab.live.system.rlimits import FEWEST_FILES, allow_many_files
 
 
-def prepare_machine() -> None:
-    """Raise the limit of open files and start the fork server. Raises ``NotReady``."""
+def prepare_machine(lab: str = "") -> None:
+    """Raise the limit of open files, and start the fork server for the lab if one is named. Raises ``NotReady``."""
     if (files := allow_many_files()) < FEWEST_FILES:
         raise NotReady(
             f"only {files} files may be open at once here, and a live run needs {FEWEST_FILES}: {MORE_FILES}"
         )
-    fork_server()  # start it early, so that its imports run in parallel with this process's
+    if lab:
+        preload_definition(lab)  # now, so that its imports run in parallel with this process's
 
 
 @contextlib.contextmanager

@@ -27,6 +27,7 @@ from distlab.grade.playground import Playground
 from distlab.hosted.live import on_real_sockets
 from distlab.live import Live
 from distlab.live.records.portable import class_path
+from distlab.live.system.forkserver import fork_server
 from distlab.trace.labels import cut
 
 
@@ -44,6 +45,7 @@ def serve(file: Path, data: str) -> int:
     FILE is a Python file whose variable `cluster` maps each address to a Node class or a Member.
     """
     prepare_machine()
+    fork_server()  # now, so that its imports run in parallel with those of the file
     cluster = _cluster_in(file)
     runs = Path.cwd() / ".distlab" / "live"
     with locked_folder(runs, file.stem) as folder, contextlib.ExitStack() as stack:

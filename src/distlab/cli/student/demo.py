@@ -87,7 +87,7 @@ def _run_demo() -> int:
         raise NotReady(
             f"the demo runs our solution of lab 2, which becomes available with {embargo}"
         )
-    prepare_machine()
+    prepare_machine(LAB)
     for step, problem in (
         (_catch_bug, "the grader did not catch the bug"),
         (_grade_fix, "the fixed Raft did not pass"),

@@ -60,7 +60,7 @@ def drill(context: click.Context, seed: int | None, minutes: int) -> int | None:
         return None
     seed = random.randrange(1000) if seed is None else seed
     session, folder = _module("session"), _folder()
-    prepare_machine()
+    prepare_machine(LAB)
     with contextlib.ExitStack() as stack:
         try:
             stack.enter_context(exclusive(folder.with_suffix(".lock")))

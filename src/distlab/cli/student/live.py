@@ -177,7 +177,7 @@ def live(
     keep = keep or bool(data or config)
     if system.serves_http:
         require_extra(f"running {name} live", "tail", {"aiohttp": TAIL["aiohttp"]})
-    prepare_machine()
+    prepare_machine(name)
     if keep:
         default = _default_data(known, system, part, is_remote=bool(fleet))
         data = data or default

@@ -130,18 +130,25 @@ def set_up_imports(program: protocol.Program) -> None:
     """Give this process the supervisor's search path and overlays. Modules of other overlays are discarded."""
     sys.path[:] = program.search
     os.chdir(program.cwd)
-    if preloaded == program.overlays:
-        inherited.update(preloaded)
-        return
-    if preloaded:  # a file was saved while the two processes were loading it
-        forget_labs()
+    if not all(_fits(layers, program.overlays.get(name)) for name, layers in preloaded.items()):
+        forget_labs()  # for example, a file was saved while the two processes were loading it
     for package, layers in program.overlays.items():
-        pins = {name: Path(path) for name, path in layers.pins.items()}
-        overlay(package, [Path(folder) for folder in layers.folders], pins)
+        if preloaded.get(package) != layers:
+            pins = {name: Path(path) for name, path in layers.pins.items()}
+            # The lab's definition refers to the classes of its provided modules.
+            imported = [name.removeprefix(f"{package}.") for name in sys.modules]
+            keep = imported if package in preloaded else ()
+            overlay(package, [Path(folder) for folder in layers.folders], pins, keep)
         inherited.add(package)
 
 
+def _fits(loaded: protocol.Layers, wanted: protocol.Layers | None) -> bool:
+    """Return whether an overlay is the wanted one, or has only its first directory, that of the provided modules."""
+    return wanted is not None and loaded in (wanted, protocol.Layers(wanted.folders[:1], {}))
+
+
 def forget_labs() -> None:
+    preloaded.clear()
     for name in [name for name in sys.modules if name.partition(".")[0] in ("grading", "labs")]:
         del sys.modules[name]
 

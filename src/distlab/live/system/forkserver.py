@@ -126,12 +126,12 @@ _fork_server: ForkServer | None = None
 _making = threading.Lock()
 
 
-def fork_server() -> ForkServer:
-    """Return the fork server for this process's live runs, starting it on the first call."""
+def fork_server(program: str = _NODE, arguments: Sequence[str] = ()) -> ForkServer:
+    """Return the fork server for this process's live runs. The first call starts it, with its own arguments."""
     global _fork_server  # noqa: PLW0603 - one for all runs is the point
     with _making:
         if _fork_server is None or _fork_server.owner != os.getpid():
-            _fork_server = ForkServer()
+            _fork_server = ForkServer(program, arguments)
             atexit.register(_close_if_ours, _fork_server)
         return _fork_server
 

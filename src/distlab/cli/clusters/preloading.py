@@ -1,6 +1,7 @@
-"""The fork server of a job's cluster, which loads the solution while the command does the same.
+"""The fork server of a lab's cluster, which imports the lab while the command does the same.
 
-Otherwise, each node would import the lab after the command has, and again after each crash.
+Otherwise, each node would import the lab after the command has, and again after each crash. For a job, the server
+also loads the solution. In other runs, a node that restarts reads the student's files again.
 """
 
 from __future__ import annotations
@@ -13,7 +14,12 @@ from typing import NoReturn
 
 from distlab.live.process import node
 from distlab.live.supervision.launch_spec import overlays
-from distlab.live.system.forkserver import ForkServer, using
+from distlab.live.system.forkserver import ForkServer, fork_server, using
+
+
+def preload_definition(lab: str) -> None:
+    """Start this process's fork server with the lab's definition, unless it is running."""
+    fork_server(__name__, [lab])
 
 
 @contextmanager
@@ -33,12 +39,14 @@ def begin(*descriptors: int) -> NoReturn:
     node.begin(*descriptors)
 
 
-def prepare(lab: str, solution: str, ignoring: str, *modules: str) -> None:
+def prepare(lab: str, solution: str = "", ignoring: str = "", *modules: str) -> None:
     from distlab.grade.solution import load_definition, load_whole
 
     node.prepare()
     try:
-        load_whole(load_definition(lab), solution, is_prior=True, ignoring=ignoring.split(","))
+        definition = load_definition(lab)
+        if solution:
+            load_whole(definition, solution, is_prior=True, ignoring=ignoring.split(","))
         for module in modules:
             importlib.import_module(f"grading.{lab}.{module}")
     except (
