@@ -86,6 +86,17 @@ def _of(events: list[Event], *kinds: type, peer: str = "", after: int = 0) -> li
     return [e for e in events if type(e.what) in kinds and e.id > after and peer in ("", e.peer)]
 
 
+def _with_repeats(events: list[Event]) -> list[tuple[Event, list[Event]]]:
+    """Pair each event with the next one of its type and peer, if there is one."""
+    following: dict[tuple[type, str], list[Event]] = {}
+    pairs = []
+    for event in reversed(events):
+        key = type(event.what), event.peer
+        pairs.append((event, following.get(key, [])))
+        following[key] = [event]
+    return pairs[::-1]
+
+
 def _owes(run: Run, event: Event, limit: int, ends: list[Event], duty: str) -> Iterator[Verdict]:
     """Yield a violation unless one of ``ends`` occurs before ``limit`` has passed since the event."""
     first = min((end.time for end in ends), default=NEVER)
@@ -107,8 +118,8 @@ def coordinator_acts(run: Run, one: Exchange) -> Iterator[Verdict]:
     decided, works = _of(sent, m.Decision, m.Outcome) + refusals, _of(sent, m.Work)
     for work in works[:1]:  # a silent participant may be down, whatever it has sent before
         yield from _owes(run, work, ABORTED_IN, decided, "commit or abort the transaction")
-    for e in _of(sent, m.Work, m.Prepare, m.Decision):
-        again, duty = _of(sent, type(e.what), peer=e.peer, after=e.id), f"resend it to {e.peer}"
+    for e, again in _with_repeats(_of(sent, m.Work, m.Prepare, m.Decision)):
+        duty = f"resend it to {e.peer}"
         if not isinstance(e.what, m.Decision):
             replies = (m.Worked,) if isinstance(e.what, m.Work) else (m.Vote, m.Inquiry)
             ends = again + decided + _of(got, *replies, peer=e.peer)
@@ -138,8 +149,9 @@ def votes_again(run: Run, one: Exchange) -> Iterator[Verdict]:
 def keeps_asking(run: Run, one: Exchange) -> Iterator[Verdict]:
     """TX2-L1: Check that a participant that is in doubt resends Inquiry until the decision arrives."""
     for yes in [e for e in _of(one.sent, m.Vote) if e.what.vote == "yes"][:1]:
-        for event in (yes, *_of(one.sent, m.Inquiry, after=yes.id)):
-            ends = _of(one.sent, m.Inquiry, after=event.id) + _of(one.received, m.Decision)
+        inquiries, decisions = _of(one.sent, m.Inquiry, after=yes.id), _of(one.received, m.Decision)
+        for number, event in enumerate((yes, *inquiries)):
+            ends = inquiries[number : number + 1] + decisions
             yield from _owes(
                 run, event, CLEAN_IN, ends, "send an Inquiry, although it was in doubt"
             )
