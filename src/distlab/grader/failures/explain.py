@@ -182,16 +182,9 @@ class Explainer:
     def _smaller_problem(self, found: Found, scenario: Scenario) -> Break:
         problem = found.shown.problem
         assert problem is not None
-        budget, limit = 200, RUN_LIMIT
-        if problem.state is State.STUCK:
-            # A hung handler, which has stack frames, shows up quickly. A livelock takes longer to detect.
-            budget, limit = 16, RETRY_LIMIT if problem.frames else BUSY_LIMIT
-            if problem.kind == EndlessPrints.__name__:
-                # A shorter limit could expire during the printing, which would look like a hang.
-                budget, limit = 4, RUN_LIMIT
-            if self.solution.is_sandboxed:  # each hung run needs a new sandbox process
-                budget = 4
-
+        budget, limit = _effort_for(problem)
+        if problem.state is State.STUCK and self.solution.is_sandboxed:
+            budget = 4  # each hung run needs a new sandbox process
         wanted = _signature(problem)
 
         def same(performance: Performance) -> bool:
@@ -329,6 +322,17 @@ def _can_be_smaller(found: Found) -> bool:
     if problem is None:
         return True
     return problem.state is not State.NOT_DETERMINISTIC and not problem.breaks_isolation
+
+
+def _effort_for(problem: Problem) -> tuple[int, float]:
+    """Return the number of runs for minimizing a problem, and the CPU time limit of each."""
+    if problem.state is not State.STUCK:
+        return 200, RUN_LIMIT
+    if problem.kind == EndlessPrints.__name__:
+        # A shorter limit could expire during the printing, which would look like a hang.
+        return 4, RUN_LIMIT
+    # A hung handler, which has stack frames, shows up quickly. A livelock takes longer to detect.
+    return 16, RETRY_LIMIT if problem.frames else BUSY_LIMIT
 
 
 def _signature(problem: Problem) -> tuple[State, str, Frame | None]:
