@@ -308,6 +308,23 @@ def test_the_short_limit_of_a_repeated_run_does_not_turn_printing_into_a_hang(tm
     assert not result.broken.unexplained
 
 
+def test_the_short_limit_of_a_repeated_run_does_not_turn_a_livelock_into_a_hang(tmp_path):
+    top = (
+        "from distlab.core import Timer\n"
+        "from distlab.grader.failures import explain\n"
+        "explain.BUSY_LIMIT = 0.01\n"
+        "class Again(Timer, frozen=True):\n"
+        "    count: int\n"
+    )
+    slow_at_first = """
+    def on_again(self, timer: Again) -> None:
+        sum(range(20_000_000 if timer.count == 0 else 0))
+        self.set_timer(Again(timer.count + 1), 0)
+"""
+    result = outcome(tmp_path, with_line("self.set_timer(Again(0), 0)", top=top) + slow_at_first)
+    assert result.broken.reason.startswith("Livelock")
+
+
 def test_reading_the_keyboard_does_not_hang(tmp_path: Path) -> None:
     result = outcome(tmp_path, with_line("input('name? ')"))
     assert result.state is State.CRASHED

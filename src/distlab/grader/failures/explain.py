@@ -197,8 +197,11 @@ class Explainer:
         else:
             smallest, may_shrink = self._smallest(scenario, Symptom(same, limit=limit), budget)
         recording = record(self.part, self.solution, smallest, limit)
+        repeated = located(recording.performance) or problem
+        # The shorter limit can end a run before its livelock shows. That does not make it a hang.
+        is_cut_short = problem.kind == Runaway.__name__ and repeated.kind == Stuck.__name__
         problem = with_last_answer(
-            located(recording.performance) or problem,
+            problem if is_cut_short else repeated,
             self.solution,
             lambda other: perform(self.part, other, smallest, limit=limit),
         )
