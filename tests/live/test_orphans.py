@@ -25,6 +25,7 @@ PROGRAM = """
 import sys
 from distlab.core import SECOND
 from distlab.live import Live
+from distlab.live.system.forkserver import fork_server
 from tests.live.helpers import COUNTER
 from tests.programs import counter
 
@@ -38,6 +39,9 @@ with Live(COUNTER, proxied=True) as live:
     if sys.argv[1] == "exception":
         raise ValueError("the supervisor has a bad day")
     if sys.argv[1] == "exit":
+        sys.exit(3)
+    if sys.argv[1] == "no server":
+        fork_server().close()
         sys.exit(3)
     print("waiting", flush=True)
     live.run_for(60 * SECOND)
@@ -128,6 +132,13 @@ def test_no_process_remains_after_exit(run: Runs) -> None:
     run.start("exit")
     run.errors()
     assert run.process.returncode == 3
+    assert run.leaves_nothing()
+
+
+def test_a_run_ends_quietly_if_its_fork_server_is_closed_first(run: Runs) -> None:
+    """A second Ctrl-C has this effect."""
+    run.start("no server")
+    assert run.errors() == ""
     assert run.leaves_nothing()
 
 

@@ -187,7 +187,9 @@ class Supervisor(Controls):
         for child in self._children():
             with contextlib.suppress(OSError, ValueError):
                 self._selector.unregister(child.channel)
-            child.reap()
+            # After a second Ctrl-C, the main thread closes the fork server without waiting for this one.
+            with contextlib.suppress(HarnessBug):
+                child.reap()
 
     def _children(self) -> list[Child]:
         nodes = [c for slot in self.slots.values() for c in (slot.child, *slot.old.values())]
