@@ -32,7 +32,7 @@ JAVASCRIPT = Step("javascript", ("npm", "run", "--silent", "check"))
 IN_THE_GATE = (*PYTEST, "-rfEs", "-m", "not system or protects")
 DURATIONS = ("--durations=10", "--durations-min=5")
 GRADERS = "tests/grader/test_graders.py"
-"""The test file that grades all solutions and mutants, and the variants of the core labs."""
+"""The test file that grades all solutions and mutants, and the variants of the first labs."""
 SWEEP_FILES = (
     *(f"tests/explore/test_{name}.py" for name in ("twin", "inside", "schedule")),
     *(f"tests/check/test_{name}.py" for name in ("agreement", "linear", "benchmark")),

@@ -25,8 +25,8 @@ from distlab.grader.stages.known_failures import listed
 pytestmark = pytest.mark.system
 
 LABS = lab_names(with_drafts=True)
-LATER = [lab for lab in lab_names() if lab_number(lab) > 5]
-"""The labs after the core path."""
+LATER = [lab for lab in lab_names() if lab_number(lab) > 1]
+"""The labs whose variants would make the gate too long."""
 
 
 @cache

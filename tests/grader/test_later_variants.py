@@ -1,4 +1,4 @@
-"""The correct variants of the labs after the core path pass their unit tests and schedules. The gate omits them."""
+"""The correct variants of the later labs pass their unit tests and schedules. The gate omits them."""
 
 import pytest
 
@@ -25,4 +25,4 @@ def test_the_variants_pass_their_parts(name):
         for ask, answer in answers(asks, 0)
     ]
     assert len(results) == len(asks)
-    assert not [(one.solution, p.code, p.broken) for one in results for p in one.accusations]
+    assert not [(a.solution, p.code, p.state, p.broken) for a in results for p in a.accusations]
