@@ -5,6 +5,7 @@ import signal
 import subprocess
 import sys
 import time
+import weakref
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
@@ -56,6 +57,49 @@ def test_a_callback_of_the_garbage_collector_is_not_interrupted() -> None:
     with pytest.raises(Stuck), processor_time(0.05):
         collect_and_hang()
     assert finished[:2] == ["start", "stop"]
+
+
+def drop_an_object(action):
+    type("Finalized", (), {"__del__": lambda _: action()})()
+
+
+def drop_a_generator(action):
+    def generator():
+        try:
+            yield
+        finally:
+            action()
+
+    next(generator())
+
+
+def drop_a_referent(action):
+    referent = set()
+    reference = weakref.ref(referent, lambda _: action())
+    del referent
+    assert reference() is None
+
+
+def restart_the_limit():
+    with processor_time.lifted():
+        pass
+
+
+@pytest.mark.parametrize("afterward", [endless, int, restart_the_limit])
+@pytest.mark.parametrize("drop", [drop_an_object, drop_a_generator, drop_a_referent])
+def test_an_interruption_in_a_finalizer_is_repeated_and_not_printed(monkeypatch, drop, afterward):
+    printed = []
+    monkeypatch.setattr(sys, "unraisablehook", lambda ignored: printed.append(ignored.exc_type))
+
+    def drop_and_hang():
+        drop(lambda: 1 / 0)
+        drop(endless)
+        afterward()
+
+    with pytest.raises(Stuck) as raised, processor_time(0.05):
+        drop_and_hang()
+    assert "endless" in [entry.name for entry in raised.traceback]
+    assert printed == [ZeroDivisionError]
 
 
 def test_other_functions_keep_their_full_time_limit() -> None:

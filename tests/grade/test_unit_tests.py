@@ -1,5 +1,6 @@
 """Unit tests check a program without a simulation. An inconclusive test does not count as passed."""
 
+import time
 from collections.abc import Callable
 from itertools import islice
 
@@ -8,10 +9,13 @@ from msgspec import structs
 
 from distlab.check import Verdict, broken, kept, unknown
 from distlab.grade.lab import Promise, UnitTest
+from distlab.grade.limits.cpu_limit import RUN_LIMIT, processor_time
+from distlab.grade.limits.machine_speed import slowness
 from distlab.grade.runs.blame import last_returned
 from distlab.grade.solution import Solution, load_lab, load_solution
 from distlab.grade.unit_tests import Bench, last_story
 from distlab.grader.engine.grading import Grading
+from distlab.grader.failures.stack import stack_of_unit_test
 from distlab.grader.reports.result import PromiseResult, State
 from tests.programs.echo import Server
 
@@ -136,6 +140,26 @@ def test_a_call_that_raised_is_not_said_to_have_returned(body: str, outcome: str
     found = last_returned(solution, lambda _: program["f"]())
     assert found is not None
     assert (found.outcome, found.account) == (outcome, (outcome,))
+
+
+def test_the_last_call_is_found_although_the_profiler_makes_a_check_too_slow(monkeypatch):
+    lab = load_lab("lab0")
+    solution = load_solution(lab, lab.parts[0], "reference")
+    program = {}
+    source = "def first(): pass\ndef last(): pass"
+    exec(compile(source, str(solution.folders[0] / "f.py"), "exec"), program)
+    monkeypatch.setattr(processor_time, "share", 0.02)
+
+    def check(solution):
+        until = time.process_time() + 5 * RUN_LIMIT * processor_time.share * slowness()
+        while time.process_time() < until:
+            program["first"]()
+            sum(range(10_000))  # the limit omits the system time that reading the clock takes
+        program["last"]()
+
+    assert last_returned(solution, check).function.co_name == "last"
+    stack = stack_of_unit_test(solution, UnitTest("slow", check))
+    assert stack.tb_frame.f_code.co_name == "last"
 
 
 def test_a_unit_test_without_a_node_does_not_tell_the_story_of_an_earlier_one() -> None:

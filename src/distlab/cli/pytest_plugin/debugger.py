@@ -157,6 +157,8 @@ def _find_stack(
         return stack_of_run(part, solution, load(broken.counterexample).scenario, judged)
     for unit_test in promise.unit_tests if promise else ():
         if label(Source.UNIT_TEST, unit_test.name) == broken.found:
+            if broken.problem is not None:
+                return stack_of_error(solution, functools.partial(unit_test.check, solution))
             return stack_of_unit_test(solution, unit_test)
     modules = solution.importable(part)
     return stack_of_error(solution, lambda: list(map(solution.module, modules)))

@@ -44,6 +44,11 @@ SUSPICIOUS = 2.0
 COUNTED_LIMIT = 12 * RUN_LIMIT
 """The CPU time limit for a unit test that limits the executed lines. It only ends work that executes no lines."""
 
+PATIENCE = 20
+"""The factor on the CPU time limit for repeating code that is known to end, under a recorder or a profiler, which
+slows it down. The limit still stops a ``__repr__`` that hangs.
+"""
+
 RETRY_LIMIT = 0.5
 """The CPU time limit for each run while a scenario with a hung handler is minimized, in seconds."""
 
@@ -131,6 +136,8 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         self._is_full = limit >= RUN_LIMIT
         """Whether a call that uses up this limit is a hang. A shorter limit also ends calls that are merely slow."""
         self._suspected: set[CodeType] = set()
+        self._ignored: Stuck | None = None
+        """An interruption that ended only a finalizer."""
 
     def __enter__(self) -> None:
         outer = self._innermost()
@@ -149,21 +156,33 @@ class processor_time:  # noqa: N801 - reads as what it is: ``with processor_time
         else:
             self._watch = LoopWatch(self._places, self._look)
             self._watch.start()
+        self._print_ignored, sys.unraisablehook = sys.unraisablehook, self._on_ignored
         self._active.append(self)  # last, because only the main thread can set a handler
 
-    def __exit__(self, *_: object) -> None:
+    def __exit__(self, *error: object) -> None:
         if self in self._active:  # not in a forked child
             self._active.remove(self)
-        if not HAS_TIMERS:
+        sys.unraisablehook = self._print_ignored
+        if HAS_TIMERS:
+            _set_timer(signal.ITIMER_VIRTUAL, 0)
+            _set_timer(signal.ITIMER_PROF, 0)
+            signal.signal(signal.SIGVTALRM, self._before)
+            self._calls.end()
+            stop_tracing()
+            if (outer := self._innermost()) is not None:
+                outer._start_timers(max(outer._first_until - _used(), 0))
+        else:
             self._watch.stop()
-            return
-        _set_timer(signal.ITIMER_VIRTUAL, 0)
-        _set_timer(signal.ITIMER_PROF, 0)
-        signal.signal(signal.SIGVTALRM, self._before)
-        self._calls.end()
-        stop_tracing()
-        if (outer := self._innermost()) is not None:
-            outer._start_timers(max(outer._first_until - _used(), 0))
+        # ``lifted`` passes no arguments, because the block has not ended.
+        if self._ignored is not None and error == (None, None, None):
+            raise self._ignored
+
+    def _on_ignored(self, ignored: sys.UnraisableHookArgs) -> None:
+        """Python prints an exception that leaves a finalizer, and continues. Keep ``Stuck`` for the block's end."""
+        if isinstance(ignored.exc_value, Stuck):
+            self._ignored = ignored.exc_value
+        else:
+            self._print_ignored(ignored)
 
     @classmethod
     def _innermost(cls) -> processor_time | None:

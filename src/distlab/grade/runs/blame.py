@@ -25,6 +25,7 @@ from typing import Any, NamedTuple
 from distlab.core.errors import headline, plain
 from distlab.core.node import Node
 from distlab.grade.lab import Lab, Part
+from distlab.grade.limits.cpu_limit import PATIENCE, RUN_LIMIT
 from distlab.grade.limits.forking import despite_threads
 from distlab.grade.loading.withholding import withholding
 from distlab.grade.problems import UNKNOWN_CAUSE, Problem, State
@@ -147,7 +148,7 @@ def last_returned(solution: Solution, again: Again) -> LastCall | None:
     before = sys.getprofile()
     sys.setprofile(watch)
     try:
-        with solution.limited():
+        with solution.limited(RUN_LIMIT * PATIENCE):
             again(solution)
     except BaseException:  # expected: it raised the first time, too
         pass

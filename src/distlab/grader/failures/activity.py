@@ -14,11 +14,11 @@ from msgspec import Struct, structs
 
 from distlab.core.node import Node
 from distlab.grade.lab import Part
-from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.limits.cpu_limit import PATIENCE, RUN_LIMIT
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
-from distlab.grader.failures.recording import PATIENCE, with_watched_handlers
+from distlab.grader.failures.recording import with_watched_handlers
 
 Line = tuple[str, int, str]
 """A file, a line number and a function's name."""

@@ -19,7 +19,7 @@ from distlab.core.cluster import Cluster, Member
 from distlab.core.errors import UndeclaredState
 from distlab.core.node import Node
 from distlab.grade.lab import Part, Stage
-from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.limits.cpu_limit import PATIENCE, RUN_LIMIT
 from distlab.grade.runs.perform import ENOUGH_EVENTS, Performance, frame_at, perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -47,9 +47,6 @@ _BUSY = 5_000
 
 _STATE_TEXT = 4_000_000
 """The number of characters of states after which no more states are recorded."""
-
-PATIENCE = 20
-"""The factor on the CPU time limit for recording a run that is known to end. It stops a ``__repr__`` that hangs."""
 
 
 class Recording(Struct):

@@ -11,7 +11,7 @@ from typing import Any, NoReturn
 
 from distlab.check import Verdict
 from distlab.grade.lab import Part, Promise, UnitTest
-from distlab.grade.limits.cpu_limit import Stuck
+from distlab.grade.limits.cpu_limit import PATIENCE, RUN_LIMIT, Stuck
 from distlab.grade.runs.perform import frame_at, judge, perform, set_up
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
@@ -25,10 +25,12 @@ class _Stop(BaseException):
     """Ends a run at the point that the debugger will show."""
 
 
-def stack_of_error(solution: Solution, action: Callable[[], object]) -> TracebackType | None:
+def stack_of_error(
+    solution: Solution, action: Callable[[], object], limit: float = RUN_LIMIT
+) -> TracebackType | None:
     """Return the stack at which ``action`` raises or hangs, up to the student's last frame, or None if it returns."""
     try:
-        with solution.limited():
+        with solution.limited(limit):
             action()
     except (Exception, SystemExit, Stuck, _Stop) as error:
         cause = error.__cause__ if isinstance(error, ProgramError) else None
@@ -42,7 +44,7 @@ def stack_of_error(solution: Solution, action: Callable[[], object]) -> Tracebac
 
 
 def stack_of_unit_test(solution: Solution, unit_test: UnitTest) -> TracebackType | None:
-    """Return the stack of the test's crash, or else the frame of the student's function that returned last."""
+    """Repeat a test that is known to end, and return the frame of the student's function that returned last."""
     last: FrameType | None = None
 
     def watch(frame: FrameType, event: str, value: Any) -> None:
@@ -54,7 +56,7 @@ def stack_of_unit_test(solution: Solution, unit_test: UnitTest) -> TracebackType
     with contextlib.ExitStack() as cleanup:
         cleanup.callback(sys.setprofile, sys.getprofile())
         sys.setprofile(watch)
-        stack = stack_of_error(solution, lambda: unit_test.check(solution))
+        stack = stack_of_error(solution, lambda: unit_test.check(solution), RUN_LIMIT * PATIENCE)
     if stack is None and last is not None:
         return TracebackType(None, last, last.f_lasti, last.f_lineno)
     return stack

@@ -19,12 +19,12 @@ from typing import Any, NamedTuple
 
 from distlab.core.node import Node
 from distlab.grade.lab import Part
-from distlab.grade.limits.cpu_limit import RUN_LIMIT
+from distlab.grade.limits.cpu_limit import PATIENCE, RUN_LIMIT
 from distlab.grade.runs.perform import perform
 from distlab.grade.scenario import Scenario
 from distlab.grade.solution import Solution
 from distlab.grader.failures.programs.senders import SENDING, Senders
-from distlab.grader.failures.recording import PATIENCE, with_watched_handlers
+from distlab.grader.failures.recording import with_watched_handlers
 from distlab.hosted.guards import IS_OVER
 from distlab.hosted.injected.points import INSERTED_NAMES
 from distlab.hosted.node import Program
